@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { hasHyphenPart, isClassicLogName } from '@commitlog/api';
-import type { GroupSubscription, LogDescription } from '@commitlog/client';
+import type { GroupLogDescription, GroupSubscription, LogDescription } from '@commitlog/client';
 import { BackupError } from './errors.js';
 
 /** What backups of earlier releases do not have. */
@@ -25,6 +25,8 @@ export interface BackedUpLog
   readonly unreadable?: { readonly end: number; readonly directories: readonly string[] } | undefined;
   /** Whether a run has copied a blank. Earlier releases cannot read one. */
   readonly hasBlanks?: boolean;
+  /** @internal Whether transactions wrote to the log around the time of the run. */
+  readonly hasTransactions?: boolean;
   /** Whether the run could not read the log to its end. */
   readonly isOutdated?: boolean;
   /** Whether the records have left the backup since. Only in earlier restore points. */
@@ -69,6 +71,8 @@ export interface BackedUpGroup {
   readonly restoredResults?: Readonly<Record<string, readonly number[] | Readonly<Record<string, number>>>>;
   /** What Kafka clients have committed together with the cursors, by the id of each log. */
   readonly metadata?: Readonly<Record<string, string>>;
+  /** @internal Which records after each cursor are finished, or wait for a retry. */
+  readonly progress?: Readonly<Record<string, NonNullable<GroupLogDescription['progress']>>>;
   /** Only Kafka clients have used the group. */
   readonly expires?: boolean;
 }

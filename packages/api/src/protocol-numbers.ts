@@ -111,6 +111,8 @@ export const protocolNumbers = {
   logRestore: 17,
   /** Markers of transactions, the keys of their coordinator, and blanks for aborted batches. */
   transactions: 17,
+  /** @internal Dead-letter logs that are restored together with their source. */
+  restoredLetters: 18,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

@@ -51,7 +51,6 @@ export class LogRestores {
     const { log: name, logId } = records;
     const { router } = this.#with;
     const caller = this.#caller;
-    this.#require({ name });
     const entry = await withCatalog(async () => {
       const known = await this.#catalog.findById(requireId(logId));
       if (known !== undefined) return known;
@@ -59,6 +58,10 @@ export class LogRestores {
       await this.#catalog.revision();
       return await this.#catalog.findById(logId);
     });
+    // The permissions for a log include its dead letters, as for a deletion.
+    const sourceId = entry?.log.name === name ? entry.log.deadLettersOf : undefined;
+    const source = sourceId === undefined ? undefined : await withCatalog(() => this.#catalog.findById(sourceId));
+    this.#require({ name: source?.log.name ?? name });
     if (entry?.log.name !== name || (entry.log.deletedMs !== undefined && entry.log.restore === undefined)) {
       const message = `the restored log "${name}" was deleted or purged: begin the restore again`;
       throw new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });

@@ -79,6 +79,8 @@ export interface SystemCatalogComponents
   readonly hasGrowth?: () => boolean;
   /** Whether all nodes know logs that are restored. Default: true. */
   readonly hasRestores?: () => boolean;
+  /** @internal Whether all nodes can restore the dead letters of such logs. Default: true. */
+  readonly hasRestoredLetters?: () => boolean;
   /** Whether all nodes can delete large partitioned logs on full disks. Default: true. */
   readonly hasDeletionReserves?: () => boolean;
   /** Whether the store accepts only essential writes, because disks are full. Default: false. */

@@ -15,9 +15,10 @@ export { type KafkaCoordinator, remoteKafkaCoordinator, type SendKafkaCall } fro
 export type { Committed } from './kafka/kafka-groups.js';
 export { NodeGroups } from './node-groups.js';
 export { cursorsAhead, rewindLogs } from './restore/cursor-rewind.js';
-export { beginEpoch, currentEpoch, endOfEpoch } from './restore/log-epochs.js';
+export { currentEpoch, endOfEpoch } from './restore/log-epochs.js';
 export type { GroupToRestore } from './restore/restored-cursors.js';
 export { groupsIn, RestoredGroups } from './restore/restored-groups.js';
+export { rewindRestored } from './restore/restored-logs.js';
 export { commitsIn, type StoredCommits } from './restore/stored-commits.js';
 export {
   decodeCursor,

@@ -22,7 +22,7 @@ import type {
   systemV1,
 } from '@commitlog/api/peer';
 import type { Tokens } from '@commitlog/auth/server';
-import { Broker, type NodeLogs, withAddress } from '@commitlog/broker';
+import { Broker, type CatalogLog, type NodeLogs, withAddress } from '@commitlog/broker';
 import { needsUpgrade, toApiError, withCatalog } from '@commitlog/broker/internal';
 import { recoveryServices } from '@commitlog/catalog/internal';
 import type { Forwarding, Gossip, Identity, NodeAddresses, SystemGroup } from '@commitlog/cluster';
@@ -38,11 +38,11 @@ import {
 import type { GroupCoordinator } from '@commitlog/groups';
 import {
   abortBeforeRecovery,
-  beginEpoch,
   cursorsAhead,
   type GroupLag,
   NodeGroups,
   type PendingLetters,
+  rewindRestored,
   storedOutcome,
 } from '@commitlog/groups/internal';
 import { nodeOf } from '@commitlog/raft';
@@ -175,8 +175,7 @@ export class ClusterNode implements ClientServices {
       },
       sizes,
       quotas: quotaHandlers({ self: nodeId, logs: namedLogs, rates: broker.rates, peers, forwarding }),
-      beginEpoch: (ends: Parameters<typeof beginEpoch>[0]) =>
-        beginEpoch(ends, { store: system.store, clock }, { isOnce: true }),
+      rewindRestored: (hidden: readonly CatalogLog[]) => rewindRestored(hidden, { store: system.store, clock, random }),
       legacyClients: configuration['legacy-clients'],
       groups: {
         ...{ self: nodeId, coordinator: this.groups, deadLetters: this.#nodeGroups.deadLetters, forwarding },

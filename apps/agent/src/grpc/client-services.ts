@@ -24,7 +24,7 @@ export interface ClientServices {
 
 export interface ClientServicesComponents
   extends Omit<Listener, 'addressOf'>,
-    Pick<LogsServiceComponents, 'beginEpoch' | 'quotas'> {
+    Pick<LogsServiceComponents, 'rewindRestored' | 'quotas'> {
   readonly broker: Broker;
   readonly gossip: Pick<Gossip, 'members'>;
   readonly followers: Pick<Followers, 'report'>;

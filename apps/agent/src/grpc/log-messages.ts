@@ -145,6 +145,7 @@ export function readResponseOf(slice: Slice): logV1.ReadResponse {
     trimmedOffset,
     logEndOffset: slice.logEndOffset === undefined ? undefined : BigInt(slice.logEndOffset),
     blockedBy: slice.blockedBy && encodeBlocking(slice.blockedBy),
+    hasTransactions: slice.hasTransactions,
   };
 }
 

@@ -23,8 +23,8 @@ export interface LogsServiceComponents extends CreateTokenComponents {
   readonly quotas: QuotaHandlers;
   readonly addressOf: AddressOf;
   readonly sizes: Pick<LogSizes, 'of'>;
-  /** Tells Kafka's consumers where these logs end, by their ids. Each log counts only once. */
-  readonly beginEpoch: (ends: readonly (readonly [log: string, endOffset: number])[]) => Promise<void>;
+  /** Keeps consumers of the former logs from skipping records in these hidden ones. */
+  readonly rewindRestored: (logs: readonly CatalogLog[]) => Promise<void>;
 }
 
 const { LogState } = logsV1;
@@ -196,8 +196,9 @@ export function logsService(components: LogsServiceComponents): CompleteHandlers
     },
 
     async beginRestore(request, context) {
-      const { id, logs } = await broker.session(context).restores.begin(wantedRestoreOf(request));
-      return { id, logIds: logs.map((log) => log.id) };
+      const { id, logs, deadLetters = [] } = await broker.session(context).restores.begin(wantedRestoreOf(request));
+      const letterLogs = deadLetters.map((log) => ({ log: log.name, logId: log.id }));
+      return { id, logIds: logs.map((log) => log.id), deadLetters: letterLogs };
     },
 
     async restoreRecords({ log, logId, fromOffset, batches }, context) {
@@ -208,12 +209,9 @@ export function logsService(components: LogsServiceComponents): CompleteHandlers
     },
 
     async finishRestore(request, context) {
-      // A consumer of the former log may be beyond the end of this one.
-      const beforeNaming = (logs: readonly CatalogLog[]): Promise<void> =>
-        components.beginEpoch(logs.map((log) => [log.id, log.restore!.endOffset]));
       await broker
         .session(context)
-        .restores.finish(request, { isForced: request.force, beforeNaming })
+        .restores.finish(request, { isForced: request.force, beforeNaming: components.rewindRestored })
         .catch(withLeader);
       return {};
     },

@@ -43,7 +43,7 @@ export function wantedRestoreOf({
   force: isForced,
 }: logsV1.BeginRestoreRequest): WantedRestore {
   return {
-    ...{ name, source, isDryRun, isForced, logs: logs.map(logInBackupOf) },
+    ...{ name, source, isDryRun, isForced, logs: logs.map(withDeadLetters) },
     ...(pointTimeMs !== undefined && { pointMs: requireInteger('point_time_ms', pointTimeMs) }),
     ...(partitioned !== undefined && { partitioned: partitionedOf(partitioned) }),
   };
@@ -56,6 +56,10 @@ function partitionedOf(described: logsV1.PartitionedLogDescription): NonNullable
     ...(growth?.earlierCounts.length && { earlierCounts: growth.earlierCounts }),
     ...(contentType !== defaultContentType && contentType !== '' && { contentType }),
   };
+}
+
+function withDeadLetters(log: logsV1.LogInBackup): LogInBackup {
+  return { ...logInBackupOf(log), deadLetters: (log.deadLetters ?? []).map(logInBackupOf) };
 }
 
 function logInBackupOf({ log, firstOffset, endOffset, lastAppendTimeMs, isClosed }: logsV1.LogInBackup): LogInBackup {

@@ -29,7 +29,7 @@ function serviceWith(
     features,
   });
   const quotas = {} as never;
-  return logsService({ broker, features, tokens, addressOf, sizes, quotas, clock, beginEpoch: async () => {} });
+  return logsService({ broker, features, tokens, addressOf, sizes, quotas, clock, rewindRestored: async () => {} });
 }
 
 const listed = { prefix: '', after: '', limit: 0, deleted: false };
@@ -134,7 +134,7 @@ describe('the service that manages logs', () => {
 
   it('explains why a cluster with older nodes has one log', async () => {
     const service = logsService({
-      beginEpoch: async () => {},
+      rewindRestored: async () => {},
       sizes,
       quotas: {} as never,
       broker: brokerWith({ features: featuresOf(() => 1) }),

@@ -78,7 +78,7 @@ class Front {
       ...{ followers: { report: () => [] }, tokens: {} as never, groups: {} as never, admin: { log } as never },
       ...{ sizes: {} as never, syncOfNodes: {} as never, zoneOf: () => undefined },
       quotas: {} as never,
-      beginEpoch: async () => {},
+      rewindRestored: async () => {},
       observeAppend: () => () => {},
       batchBytesMax: () => 1_048_576,
     });

@@ -5,13 +5,15 @@ import { BackupError } from '../errors.js';
 import { clusterInBackup, type FoundBackup, type Selection } from '../restore/backup-source.js';
 import { NoSuchLog } from '../restore/restore-selection.js';
 
-type FoundLog = FoundBackup['others'][number];
+export type FoundLog = FoundBackup['others'][number];
 
 /** What a backup has under one name. */
 export interface ChosenLog {
   /** One log, or the partitions of `partitioned`. */
   readonly parts: readonly FoundLog[];
   readonly partitioned: ListedLog['partitionOf'];
+  /** The dead-letter logs of the parts, in their order. */
+  readonly deadLetters: readonly FoundLog[];
   /** What is not restored with it. */
   readonly warnings: readonly string[];
 }
@@ -45,13 +47,11 @@ export function chosenLog(source: FoundBackup, name: string, target: string): Ch
   const parts = partitions.length > 0 ? partitions : [plainLog(source, name, target)];
   // A run may have copied some partitions before a growth.
   const [partitioned] = partitions.map(({ log }) => log.partitionOf!).sort((one, other) => other.count - one.count);
-  const ids = new Set(parts.map(({ log }) => log.id));
-  const letters = source.others.find(({ log }) => ids.has(log.deadLettersOf ?? ''))?.log.name;
+  // A deleted one is listed only for the sake of its forks.
+  const letterLogs = source.others.filter(({ log }) => log.deadLettersOf && log.stream?.forksOnlyMs === undefined);
+  const deadLetters = parts.flatMap((part) => letterLogs.filter(({ log }) => log.deadLettersOf === part.log.id));
   const missing = (partitioned?.count ?? 1) - parts.length;
   const warnings = [
-    ...(letters === undefined
-      ? []
-      : [`dead letters are not restored. To read them, use \`commitlog log restore ${letters} --as NAME\``]),
     ...(missing === 0
       ? []
       : [`the backup lacks ${missing} of the partitions of "${name}". To use the log, create them again`]),
@@ -59,7 +59,24 @@ export function chosenLog(source: FoundBackup, name: string, target: string): Ch
       ? [`a backup has no settings for "${name}", so "${target}" gets 3 replicas and keeps all records`]
       : []),
   ];
-  return { parts, partitioned, warnings };
+  return { parts, partitioned, deadLetters, warnings };
+}
+
+/** @param reason completes the warning */
+export function withoutDeadLetters(chosen: ChosenLog, reason: string): ChosenLog {
+  const name = chosen.deadLetters[0]?.log.name;
+  if (name === undefined) return chosen;
+  const warning = `dead letters are not restored ${reason}. To read them, use \`commitlog log restore ${name} --as NAME\``;
+  return { ...chosen, deadLetters: [], warnings: [...chosen.warnings, warning] };
+}
+
+export function letterLogsOf({ id }: ListedLog, { deadLetters }: ChosenLog): readonly ListedLog[] {
+  return deadLetters.flatMap(({ log }) => (log.deadLettersOf === id ? log : []));
+}
+
+/** The parts, and then their dead-letter logs. */
+export function logsOf({ parts, deadLetters }: ChosenLog): readonly FoundLog[] {
+  return [...parts, ...deadLetters];
 }
 
 function plainLog(source: FoundBackup, name: string, target: string): FoundLog {

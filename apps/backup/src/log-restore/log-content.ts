@@ -6,14 +6,14 @@ import { BackupError } from '../errors.js';
 import type { FoundBackup } from '../restore/backup-source.js';
 import { unused } from '../restore/point-records.js';
 import { planRestore, type RestorePlan } from '../restore/restore-plan.js';
-import type { ChosenLog } from './chosen-log.js';
+import { type ChosenLog, logsOf } from './chosen-log.js';
 import type { Extent } from './restore-messages.js';
 
 /** The records of a log or a partition in a backup. `batches` can be read once. */
 export interface PartContent extends Extent, Pick<LogToRestore, 'batches' | 'settings'> {}
 
 export interface LogContent {
-  /** In the order of `ChosenLog.parts`. */
+  /** In the order of {@link logsOf}. */
   readonly parts: readonly PartContent[];
   /** The same only for the same records, so that a restore never continues with others. */
   readonly digest: string;
@@ -40,10 +40,11 @@ export async function contentOf(source: FoundBackup, chosen: ChosenLog, options:
   };
   // Only its address tells a backup without ids from another.
   const digest = createHash('sha256').update(source.clusterId ?? options.from);
+  const logs = logsOf(chosen);
   const parts: PartContent[] = [];
   for (const [at, { id, settings, batches, compacted, emptyAt, isClosed = false }] of others.entries()) {
     const { nextOffset: endOffset = 0, term = 0 } = emptyAt ?? {};
-    const [copy] = chosen.parts[at]!.found.copies;
+    const [copy] = logs[at]!.found.copies;
     const isEmpty = settings.compaction !== undefined && compacted === undefined;
     const firstOffset = isEmpty ? endOffset : (copy?.firstOffset ?? 0);
     // A log has the same records up to an offset of a restore point, or of a term.
@@ -62,10 +63,10 @@ export async function contentOf(source: FoundBackup, chosen: ChosenLog, options:
 
 async function intactPlan(
   source: FoundBackup,
-  { parts }: ChosenLog,
+  chosen: ChosenLog,
   { from, ...options }: Options & { readonly trustsCopies: boolean },
 ): Promise<RestorePlan> {
-  const only = { ...source, first: unused, others: parts, nodes: 0 };
+  const only = { ...source, first: unused, others: logsOf(chosen), nodes: 0 };
   const plan = await planRestore(only, { ...options, keep: 'oldest', onProgress: () => {} });
   const problem = source.catalogDamage?.message ?? plan.lost[0]?.reason;
   if (problem === undefined) return plan;

@@ -1,22 +1,23 @@
 import { Buffer } from 'node:buffer';
-import { defaultLog, isLogName, logNameProblem, type RestoreCalls } from '@commitlog/api';
+import { defaultLog, isLogName, logNameProblem, type logsV1, type RestoreCalls } from '@commitlog/api';
 import type { Commitlog, Logs } from '@commitlog/client';
 import { appendTimeOf, nextOffsetOf } from '@commitlog/record';
-import { mapAtOnce } from '@commitlog/runtime';
+import { type Clock, mapAtOnce } from '@commitlog/runtime';
 import type { BackupPlace } from '../backup-place.js';
 import { BackupError } from '../errors.js';
 import type { FoundBackup, Selection } from '../restore/backup-source.js';
 import { timeText } from '../words.js';
-import { chosenLog, pointWith } from './chosen-log.js';
+import { chosenLog, logsOf, pointWith, withoutDeadLetters } from './chosen-log.js';
+import { cursorRequests } from './cursor-requests.js';
 import { contentOf, type PartContent } from './log-content.js';
-import { cursorRequests, describedLogs, partNames } from './restore-messages.js';
+import { describedLogs, partNames } from './restore-messages.js';
 
 export interface LogRestoreOptions extends Pick<Selection, 'atMs' | 'allRecords'> {
   /** The name of a log or a partitioned log in the backup. */
   readonly name: string;
   /** The name that it gets. Default: the same. */
   readonly as?: string | undefined;
-  /** Whether the groups get the cursors that they had in the log. Default: true. */
+  /** Whether the groups get their cursors, progress and dead letters in the log. Default: true. */
   readonly cursors?: boolean | undefined;
   /** Takes the name even if the deletion of its former log waits for a quorum. Default: false. */
   readonly force?: boolean | undefined;
@@ -44,6 +45,13 @@ export interface RestoredLog {
   readonly groups: readonly string[];
   /** The time of the restore point, in ms since 1970. Backups of earlier releases have none. */
   readonly pointTimeMs: number | undefined;
+}
+
+interface FillOptions {
+  readonly target: string;
+  readonly signal: AbortSignal;
+  readonly onProgress: (progress: LogRestoreProgress) => void;
+  readonly onWarning: (warning: string) => void;
 }
 
 /** One log or partition that is being filled. */
@@ -82,27 +90,46 @@ export async function restoreLog(
     throw new BackupError('usage', `expected a backup, but ${place.name} is the data directory of a node`);
   }
   const { source, note } = await sourceOf(place, logs, options);
-  const chosen = chosenLog(source, name, target);
+  const found = chosenLog(source, name, target);
+  // Without the cursors of replays, the letters that were replayed long ago would be pending again.
+  const wanted = cursors ? found : withoutDeadLetters(found, 'with --no-cursors');
   const groups = cursors ? source.groups : [];
-  const partitions = chosen.partitioned?.count;
-  const dryRun = { name: target, source: 'unknown', isDryRun: true, force, ...describedLogs(chosen) };
+  const partitions = wanted.partitioned?.count;
+  const names = partNames(wanted, target);
+  const dryRun = { name: target, source: 'unknown', isDryRun: true, force, ...describedLogs(wanted) };
   await calls.begin(dryRun, signal, partitions);
-  for (const request of cursorRequests(groups, chosen, target)) await calls.addCursors(request, signal);
-
-  const { parts, digest, warnings } = await contentOf(source, chosen, { from: place.name, signal });
+  // The dead-letter logs have no names yet.
+  const unknown = logsOf(wanted).map((_, at) => ({ log: names[at] ?? names[0]!, logId: '' }));
+  for (const request of cursorRequests(groups, wanted, unknown)) {
+    await calls.addCursors({ ...request, isDryRun: true }, signal);
+  }
+  const { parts, digest, warnings } = await contentOf(source, wanted, { from: place.name, signal });
   const pointTimeMs = source.point?.timeMs;
   const point = { source: digest, pointTimeMs: pointTimeMs === undefined ? undefined : BigInt(pointTimeMs) };
-  const { id, logIds } = await calls.begin(
-    { name: target, isDryRun: false, ...point, ...describedLogs(chosen, parts) },
-    signal,
-    partitions,
-  );
+  const request = { name: target, isDryRun: false, ...point, ...describedLogs(wanted, parts) };
+  const { id, logIds, deadLetters = [] } = await calls.begin(request, signal, partitions);
+  const chosen = deadLetters.length > 0 ? wanted : withoutDeadLetters(wanted, 'until all nodes are upgraded');
   for (const warning of [note ?? [], chosen.warnings, warnings].flat()) onWarning(warning);
+  const targets = [...names.map((log, at) => ({ log, logId: logIds[at]! })), ...deadLetters];
+  const filled = targets.map((each, at) => ({ ...each, ...parts[at]! }));
+  await fillAll(filled, { target, signal, onProgress, onWarning }, { calls, clock: place.clock });
+  const requests = cursorRequests(groups, chosen, targets);
+  for (const each of requests) await calls.addCursors(each, signal);
+  await calls.finish({ name: target, id, force }, signal, partitions);
+  const restored = filled.slice(0, names.length).map(({ log, firstOffset, endOffset }) => {
+    return { name: log, firstOffset, endOffset };
+  });
+  return { name: target, id, logs: restored, groups: [...new Set(requests.map(({ group }) => group))], pointTimeMs };
+}
 
-  const names = partNames(chosen, target);
+async function fillAll(
+  parts: readonly (PartContent & logsV1.HiddenLog)[],
+  { target, signal, onProgress, onWarning }: FillOptions,
+  { calls, clock }: { readonly calls: RestoreCalls; readonly clock: Clock },
+): Promise<void> {
   const totalOffsets = parts.reduce((sum, { firstOffset, endOffset }) => sum + endOffset - firstOffset, 0);
   let [doneOffsets, hasWarned] = [0, false];
-  await mapAtOnce([...parts.entries()], fillingMax, ([at, part]) => {
+  await mapAtOnce(parts, fillingMax, (part) => {
     const { maxAgeMs = Number.POSITIVE_INFINITY } = part.settings.retention;
     let reached = part.firstOffset;
     const onReached = (offset: number): void => {
@@ -111,18 +138,12 @@ export async function restoreLog(
       onProgress({ doneOffsets, totalOffsets });
     };
     const onBatch = (batch: Buffer): void => {
-      if (hasWarned || place.clock.wallMs() - appendTimeOf(batch) <= maxAgeMs) return;
+      if (hasWarned || clock.wallMs() - appendTimeOf(batch) <= maxAgeMs) return;
       hasWarned = true;
       onWarning(`some records are older than the retention of "${target}", which removes them after the restore`);
     };
-    return fill(part, { log: names[at]!, logId: logIds[at]!, signal, onBatch, onReached }, calls);
+    return fill(part, { log: part.log, logId: part.logId, signal, onBatch, onReached }, calls);
   });
-
-  const requests = cursorRequests(groups, chosen, target, logIds);
-  for (const request of requests) await calls.addCursors(request, signal);
-  await calls.finish({ name: target, id, force }, signal, partitions);
-  const restored = parts.map(({ firstOffset, endOffset }, at) => ({ name: names[at]!, firstOffset, endOffset }));
-  return { name: target, id, logs: restored, groups: requests.map(({ group }) => group), pointTimeMs };
 }
 
 /** An unfinished restore keeps its restore point, although later runs have added others. */

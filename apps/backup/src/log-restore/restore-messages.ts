@@ -1,7 +1,6 @@
 import type { ListedLog } from '@commitlog/agent';
-import { type groupsV1, logsV1, partitionName } from '@commitlog/api';
-import type { FoundBackup } from '../restore/backup-source.js';
-import type { ChosenLog } from './chosen-log.js';
+import { logsV1, partitionName } from '@commitlog/api';
+import { type ChosenLog, letterLogsOf, logsOf } from './chosen-log.js';
 
 /* The requests with which a cluster learns what a backup has of a log. */
 
@@ -21,27 +20,17 @@ export function partNames({ parts, partitioned }: ChosenLog, target: string): re
   return parts.map(({ log }) => (partitioned === undefined ? target : partitionName(target, indexOf(log))));
 }
 
-/** @param extents one for each part. Default: all are empty */
+/** @param extents in the order of {@link logsOf}. Default: all logs are empty */
 export function describedLogs(
-  { parts, partitioned }: ChosenLog,
+  chosen: ChosenLog,
   extents: readonly Extent[] = [],
 ): Pick<logsV1.BeginRestoreRequest, 'logs' | 'partitioned'> {
-  const logs = parts.map(({ log }, at) => {
-    const { firstOffset = 0, endOffset = 0, lastAppendTimeMs = 0, isClosed = false } = extents[at] ?? {};
-    const { contentType, ttlSeconds, expiresAtMs } = log.stream ?? {};
-    const growth = { generationEnds: log.generationEnds?.map(BigInt) ?? [] };
-    return logsV1.LogInBackup.fromPartial({
-      log: {
-        ...settingsOf(log),
-        contentType,
-        ttlMs: toBigInt(ttlSeconds && ttlSeconds * 1000),
-        expireTimeMs: toBigInt(expiresAtMs),
-        partition: partitioned && { index: indexOf(log), growth },
-      },
-      ...{ firstOffset: BigInt(firstOffset), endOffset: BigInt(endOffset) },
-      ...{ lastAppendTimeMs: BigInt(lastAppendTimeMs), isClosed },
-    });
-  });
+  const { parts, partitioned } = chosen;
+  const extentsById = new Map(logsOf(chosen).map(({ log }, at) => [log.id, extents[at]]));
+  const logs = parts.map(({ log }) => ({
+    ...describedLog(log, extentsById.get(log.id), partitioned !== undefined),
+    deadLetters: letterLogsOf(log, chosen).map((each) => describedLog(each, extentsById.get(each.id), false)),
+  }));
   if (partitioned === undefined) return { logs };
   const { count: partitions, hash, contentType = '', earlierCounts } = partitioned;
   const growth = earlierCounts && { earlierCounts: [...earlierCounts] };
@@ -49,26 +38,20 @@ export function describedLogs(
   return { logs, partitioned: logsV1.PartitionedLogDescription.fromPartial(whole) };
 }
 
-/**
- * One request for each group that has a cursor in the log.
- *
- * @param logIds the new ids of the parts. Without them, the requests only check permissions
- */
-export function cursorRequests(
-  groups: FoundBackup['groups'],
-  chosen: ChosenLog,
-  target: string,
-  logIds?: readonly string[],
-): readonly groupsV1.RestoreCursorsRequest[] {
-  const names = partNames(chosen, target);
-  return groups.flatMap(({ name: group, cursors: stored, metadata, expires = false }) => {
-    const cursors = chosen.parts.flatMap(({ log: { id, deadLettersOf } }, at) => {
-      const cursor = stored.get(id);
-      // The cursor of a replay means nothing in an ordinary log.
-      if (cursor === undefined || deadLettersOf !== undefined) return [];
-      return { log: names[at]!, logId: logIds?.[at] ?? '', cursor: BigInt(cursor), metadata: metadata?.get(id) ?? '' };
-    });
-    return cursors.length === 0 ? [] : { group, cursors, expires, isDryRun: logIds === undefined };
+function describedLog(log: ListedLog, extent: Extent | undefined, isPartition: boolean): logsV1.LogInBackup {
+  const { firstOffset = 0, endOffset = 0, lastAppendTimeMs = 0, isClosed = false } = extent ?? {};
+  const { contentType, ttlSeconds, expiresAtMs } = log.stream ?? {};
+  const growth = { generationEnds: log.generationEnds?.map(BigInt) ?? [] };
+  return logsV1.LogInBackup.fromPartial({
+    log: {
+      ...settingsOf(log),
+      contentType,
+      ttlMs: toBigInt(ttlSeconds && ttlSeconds * 1000),
+      expireTimeMs: toBigInt(expiresAtMs),
+      partition: isPartition ? { index: indexOf(log), growth } : undefined,
+    },
+    ...{ firstOffset: BigInt(firstOffset), endOffset: BigInt(endOffset) },
+    ...{ lastAppendTimeMs: BigInt(lastAppendTimeMs), isClosed },
   });
 }
 

@@ -6,7 +6,7 @@ import { type BackupPlace, directoriesIn, type FoundContents, onlyCopy } from '.
 import { BackupError } from '../errors.js';
 import { plainCopyOf } from '../log-copy.js';
 import { damageOf, type Point, pointsFrom } from '../points.js';
-import { timeText } from '../words.js';
+import { count, timeText } from '../words.js';
 import type { FoundCluster, FoundRecords } from './found-cluster.js';
 import { groupOf, type ListedEntry, listedEntries, withCursorsOf } from './listed-logs.js';
 import { type Extent, plainRecords, recordsOf, unused } from './point-records.js';
@@ -145,6 +145,7 @@ async function partsWith(names: readonly string[], points: readonly Point[], war
     wanted = wanted.filter((name) => !found.includes(name));
     if (point !== points[0])
       warnings.push(`${quoted(found)} comes from the last restore point that has it, ${of(point)}`);
+    warnings.push(...(await namesakeWarnings(found, existing, points.slice(points.indexOf(point) + 1))));
   }
   if (wanted[0] !== undefined) throw noSuchLog(wanted[0], 'check --log');
   return parts;
@@ -157,6 +158,7 @@ function warningsOf({ point, contents, entries }: Part, selection: Selection): r
   const outdated = named(({ isOutdated }) => isOutdated);
   const erased = named(({ isErased }) => isErased);
   const compacted = point.name === listName ? [] : named(({ compaction, isErased }) => compaction && !isErased);
+  const transactional = named((entry) => hadTransactions(entry) && !entry.isErased);
   const warnings: string[] = [];
   if (contents.isIncomplete && selection.logs === undefined) {
     warnings.push(`the restore point ${of(point)} is incomplete: its run could not read all logs and groups`);
@@ -164,10 +166,55 @@ function warningsOf({ point, contents, entries }: Part, selection: Selection): r
   if (outdated.length > 0)
     warnings.push(`${quoted(outdated)} may lack records, because the run ${of(point)} could not read it`);
   if (erased.length > 0) warnings.push(`${quoted(erased)} is left out: its records are no longer in the backup`);
+  if (transactional.length > 0) warnings.push(transactionsWarning(transactional, point));
   if (compacted.length > 0) {
     warnings.push(
       `a backup has only the newest copy of a compacted log, so ${quoted(compacted)} lacks the keys that were overwritten, deleted or trimmed after the restore point`,
     );
+  }
+  return warnings;
+}
+
+/** Of the runs of earlier releases, only the blanks of aborted transactions tell. */
+function hadTransactions({ hasTransactions, hasBlanks }: BackedUpLog): boolean {
+  return hasTransactions === true || hasBlanks === true;
+}
+
+function transactionsWarning(names: readonly string[], point: Point): string {
+  return `${quoted(names)} had transactions. A backup copies one log after another, so a transaction that committed while the run ${of(point)} was copying may have its records in only some of its logs: compare their newest records`;
+}
+
+/**
+ * A program may have created a purged log again before the last backup. The user then probably
+ * wants the earlier log, which only earlier points have.
+ *
+ * @param points those before the restored one, the newest first
+ */
+async function namesakeWarnings(
+  names: readonly string[],
+  restored: readonly ListedEntry[],
+  points: readonly Point[],
+): Promise<string[]> {
+  // The restore of a cluster gives its logs new ids, but they keep their creation times.
+  const createdMsOf = ({ log }: ListedEntry): number => (log.partitionOf ?? log).createdMs;
+  const open = new Set(names.filter((name) => name !== 'default'));
+  const warnings: string[] = [];
+  for (const { read, timeMs } of points) {
+    if (open.size === 0) break;
+    const contents = await read().catch(damageOf);
+    if (contents instanceof BackupError || timeMs === undefined) continue;
+    const existing = listedEntries(contents).filter(({ entry }) => !entry.isErased && entry.deleteTimeMs === undefined);
+    for (const name of open) {
+      const own = restored.find(({ log }) => isNamed(log, name))!;
+      const parts = existing.filter(({ log }) => isNamed(log, name));
+      if (parts.some((part) => createdMsOf(part) === createdMsOf(own))) continue;
+      const offsets = parts.reduce((sum, { entry }) => sum + entry.nextOffset - (entry.firstOffset ?? 0), 0);
+      if (offsets === 0) continue;
+      open.delete(name);
+      warnings.push(
+        `the backup also has an earlier log "${name}", with up to ${count(offsets)} ${offsets === 1 ? 'record' : 'records'}. To restore that one, add --at ${timeText(timeMs)}`,
+      );
+    }
   }
   return warnings;
 }
@@ -215,6 +262,9 @@ async function onlyLogIn(place: BackupPlace, selection: Selection): Promise<Foun
   return {
     ...{ isOneLog: true, point: point && { name: point.name, timeMs: point.timeMs }, others: [], groups: [] },
     first: { ...first, isEndLost: stored.isEndLost === true },
-    warnings: found instanceof BackupError ? [`all records of the backup are restored, because ${found.message}`] : [],
+    warnings: [
+      ...(found instanceof BackupError ? [`all records of the backup are restored, because ${found.message}`] : []),
+      ...(entry && hadTransactions(entry) ? [transactionsWarning([entry.name], point!)] : []),
+    ],
   };
 }

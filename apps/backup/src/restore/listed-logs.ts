@@ -30,6 +30,7 @@ export function groupOf(group: BackedUpGroup, ids?: ReadonlySet<string>): GroupT
     supersededLetters: mapOf(group.supersededLetters),
     restoredResults: mapOf(group.restoredResults),
     metadata: mapOf(group.metadata),
+    progress: mapOf(group.progress),
     expires: group.expires,
   };
 }

@@ -50,6 +50,8 @@ export interface Update extends Repair {
   readonly records: number;
   /** Whether a blank was added after `listedEnd`. An earlier one may count too. */
   readonly hasBlanks: boolean;
+  /** @internal Whether transactions have written to the log recently. */
+  readonly hasTransactions?: boolean | undefined;
   /** Their range. Without records, both are the end of the log. */
   readonly firstOffset: number;
   readonly nextOffset: number;
@@ -174,6 +176,7 @@ export class BackupLog {
       added,
       records: nextOffset - firstOffset - blankOffsets,
       hasBlanks: hadBlanks || blankOffsets > 0,
+      hasTransactions: reading.hasTransactions,
     };
     return { ...repair, ...counts, firstOffset, nextOffset, logStart, isClosed };
   }

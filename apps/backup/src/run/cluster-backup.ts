@@ -283,13 +283,14 @@ function withoutRenamed(
  * records. A restored log keeps its former id until a run has compared the records.
  */
 function keptEntry(log: LogDescription, old: BackedUpLog): BackedUpLog {
-  const { id, directory, unreadable, firstOffset, nextOffset, term, isClosed, hasBlanks } = old;
+  const { id, directory, unreadable, firstOffset, nextOffset, term, isClosed, hasBlanks, hasTransactions } = old;
   const records = {
     ...(directory !== undefined && { directory, firstOffset, unreadable }),
     nextOffset,
     term,
     ...(isClosed && { isClosed }),
     ...(hasBlanks && { hasBlanks }),
+    ...(hasTransactions && { hasTransactions }),
   };
   return { ...settingsOf(log), id, ...records, isOutdated: true };
 }

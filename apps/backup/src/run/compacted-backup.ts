@@ -62,6 +62,7 @@ export class CompactedBackup {
       ...{ added, repaired: old?.isDamaged ? now.records - added : 0, damage: [] },
       ...{ records: now.records, firstOffset: now.head!.firstOffset, nextOffset: endOf(now) },
       hasBlanks: this.#hasBlanks,
+      hasTransactions: reading.hasTransactions,
       logStart: now.head!.firstOffset,
       isClosed: reading.logClosed && reading.caughtUp,
     };

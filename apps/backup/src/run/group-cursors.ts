@@ -17,6 +17,7 @@ const perLogFields = [
   'supersededLetters',
   'restoredResults',
   'metadata',
+  'progress',
 ] as const satisfies readonly (keyof BackedUpGroup)[];
 
 /** @param only the names of the wanted groups. Default: all */
@@ -25,7 +26,7 @@ export async function groupsOf({ groups }: Commitlog, only?: ReadonlySet<string>
   try {
     for await (const { name, createTimeMs } of groups.list()) {
       if (only?.has(name) === false) continue;
-      const described = await groups.describe(name, { lag: false }).catch((error: CommitlogError) => {
+      const described = await groups.describeForBackup(name).catch((error: CommitlogError) => {
         // It was deleted a moment ago.
         if (error.code === 'GROUP_NOT_FOUND') return { logs: [] };
         throw error;
@@ -49,6 +50,7 @@ export async function groupsOf({ groups }: Commitlog, only?: ReadonlySet<string>
         return restoredResults === undefined ? [] : [[logId, shares ? Object.fromEntries(shares) : restoredResults]];
       });
       const metadata = described.logs.flatMap((log) => (log.metadata === undefined ? [] : [[log.logId, log.metadata]]));
+      const progress = described.logs.flatMap((log) => (log.progress === undefined ? [] : [[log.logId, log.progress]]));
       found.push({
         name,
         createTimeMs,
@@ -62,6 +64,7 @@ export async function groupsOf({ groups }: Commitlog, only?: ReadonlySet<string>
         ...(superseded.length > 0 && { supersededLetters: Object.fromEntries(superseded) }),
         ...(restored.length > 0 && { restoredResults: Object.fromEntries(restored) }),
         ...(metadata.length > 0 && { metadata: Object.fromEntries(metadata) }),
+        ...(progress.length > 0 && { progress: Object.fromEntries(progress) }),
         ...('expires' in described && { expires: described.expires }),
       });
     }
@@ -115,7 +118,9 @@ export function withEarlierCursors(
     if (Array.from({ length }, (_, index) => partitionName(name, index)).every((each) => names.has(each)))
       names.add(name);
   }
-  return groups.map((group) => {
+  return groups.map((current) => {
+    // Progress would skip the same records as a later cursor.
+    const { progress: _, ...group } = current;
     const before = cursorsOf.get(group.name);
     const cursors = Object.entries(group.cursors).map(([log, cursor]) => {
       const isComplete = ids.has(log) && names.has(group.outputs?.[log] ?? '');

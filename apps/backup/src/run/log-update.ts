@@ -47,11 +47,12 @@ export async function updateLog(toUpdate: LogToUpdate, components: LogUpdateComp
   const source = components.client.log(log.name);
   try {
     const { directory, unreadable, update: all } = await copyRecords(source, toUpdate, components);
-    const { nextOffset, isClosed, logStart, hasBlanks, ...update } = all;
+    const { nextOffset, isClosed, logStart, hasBlanks, hasTransactions, ...update } = all;
     const isWhole = unreadable === undefined || logStart >= unreadable.end;
     const firstOffset = Math.max(logStart, isWhole ? update.firstOffset : ownStartOf(log));
     const records = { directory, firstOffset, nextOffset, term: Math.max(source.cluster.term, 1) };
-    const entry = { ...settingsOf(log), ...records, ...(!isWhole && { unreadable }), ...(isClosed && { isClosed }) };
+    const marks = { ...(isClosed && { isClosed }), ...(hasTransactions && { hasTransactions }) };
+    const entry = { ...settingsOf(log), ...records, ...(!isWhole && { unreadable }), ...marks };
     return { ...update, entry: hasBlanks || toUpdate.old?.hasBlanks ? { ...entry, hasBlanks: true } : entry };
   } finally {
     await source.close();

@@ -66,6 +66,7 @@ export async function updateOneLog(place: BackupPlace, client: Commitlog, option
       nextOffset: update.nextOffset,
       term: Math.max(log.cluster.term, 1),
       ...(hasBlanks && { hasBlanks }),
+      ...(update.hasTransactions && { hasTransactions: true }),
     };
     const after = { clusterId, logs: [entry], groups: [], only: name };
     const { timeMs } = await publishPoint({ before, after }, { place, change }, options);

@@ -25,7 +25,7 @@ export function logRestoreCommand(parent: Command, invocation: Invocation): void
     .argument('<name>', 'name of a log or a partitioned log in the backup', nonEmpty)
     .requiredOption('--from <backup>', 'directory or s3://BUCKET/PREFIX of the backup, which is only read', nonEmpty)
     .option('--as <name>', 'give the log another name', nonEmpty)
-    .option('--no-cursors', 'do not restore the cursors of its consumer groups')
+    .option('--no-cursors', 'do not restore the cursors and dead letters of its consumer groups')
     .option('--force', forceHelp);
   withConnection(withPlaceOptions(withPointOptions(command)))
     .addHelpText(

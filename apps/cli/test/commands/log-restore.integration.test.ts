@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { createTestCluster } from '@commitlog/agent';
 import { DirectoryPlace, restoreLog } from '@commitlog/backup';
 import { SimulatedBucket } from '@commitlog/bucket/simulated';
-import { type Commitlog, connect, type LogDescription, text } from '@commitlog/client';
+import { type Commitlog, connect, type LogDescription, retryLater, text } from '@commitlog/client';
 import { nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { lastLine, scratch, typed } from '../command-line.js';
@@ -196,6 +196,85 @@ it('hides an interrupted restore, and a running worker then continues at its cur
   await expect.poll(() => handled.length, patiently).toBe(8);
 });
 
+it.each([
+  ['a plain log', {}],
+  ['a partitioned log', { partitions: 2 }],
+])('brings back the dead letters, the replays and the progress of %s', async (_, settings) => {
+  const { client, dir, run } = await started();
+  await client.logs.create('jobs', settings);
+  const append = async (...keys: string[]): Promise<void> => {
+    for (const key of keys) await client.log('jobs').append(key, { key });
+  };
+  const failing = new Set(['replayed', 'pending']);
+  const finished: string[] = [];
+  const work = (on = client) => {
+    const events = { error() {}, retry() {}, deadLetter() {} };
+    const worker = on.consumer({ group: 'work', logs: 'jobs', concurrency: 'key', maxAttempts: 1, on: events });
+    onTestFinished(() => worker.close());
+    void worker.run(({ value }) => {
+      if (value === 'waiting') throw retryLater({ after: '1h' });
+      if (failing.has(value)) throw new Error('declined');
+      finished.push(value);
+    });
+    return worker;
+  };
+  const letters = async () =>
+    (await client.groups.describe('work')).logs.reduce((sum, log) => sum + (log.deadLetters ?? 0), 0);
+  const first = work();
+  await append('waiting', 'replayed');
+  await expect.poll(letters, patiently).toBe(1);
+  failing.delete('replayed');
+  await run('group replay work');
+  await expect.poll(letters, patiently).toBe(0);
+  await append('pending', ...'abcdef'.split(''));
+  await expect.poll(async () => [await letters(), finished.length], patiently).toEqual([1, 7]);
+  await first.close();
+  await run('backup backup');
+  await erase(client, 'jobs');
+
+  expect(await run('log restore jobs --from backup')).toMatchObject({ status: 0, err: '' });
+  expect((await run('log list --deleted')).out).not.toContain('restoring');
+  expect(await letters()).toBe(1);
+  await run('restore backup new --node-id n1');
+  const whole = await startedAt(join(dir, 'new'), {});
+  failing.clear();
+  for (const each of [client, whole.client]) {
+    finished.length = 0;
+    for await (const { toSource } of each.groups.replay('work')) expect(toSource).toBe(false);
+    const worker = work(each);
+    for (const key of 'abcdef') await each.log('jobs').append('new', { key });
+    await expect.poll(() => finished.toSorted(), patiently).toEqual([...Array(6).fill('new'), 'pending']);
+    await worker.close();
+    const waiting = [];
+    for await (const { key } of each.groups.jobs('work')) waiting.push(key && Buffer.from(key).toString());
+    expect(waiting).toEqual(['waiting']);
+  }
+});
+
+it('names an earlier log with the same name, and warns of transactions', async () => {
+  const { client, run } = await started();
+  for (const name of ['orders', 'plain']) await client.logs.create(name);
+  await client.logs.create('state', { compact: true });
+  await client.log('plain').append('tea');
+  const records = ['a', 'b', 'c'].map((key) => ({ key, value: key }));
+  await client.transaction(['orders', 'state'].map((log) => ({ log, records })));
+  await run('backup backup');
+  await erase(client, 'orders');
+  await client.logs.create('orders');
+  await run('backup backup');
+  const { err } = await run('log restore orders --from backup --as newest');
+  const advice = /earlier log "orders", with up to 3 records.*(--at \S+)/;
+  expect([err, (await run('restore backup one --node-id n1 --log orders')).err]).toEqual(
+    Array(2).fill(expect.stringMatching(advice)),
+  );
+  expect(await run(`log restore orders --from backup --as earlier ${advice.exec(err)![1]}`)).toMatchObject({
+    out: expect.stringContaining('offsets 0 to 2'),
+    err: expect.stringContaining('"orders" had transactions'),
+  });
+  expect((await run('restore backup all --node-id n1')).err).toContain('"state" had transactions');
+  expect(await run('log restore plain --from backup --as copy')).toMatchObject({ status: 0, err: '' });
+});
+
 it('leaves a deleted log alone, refuses other records, and purges an abandoned restore', async () => {
   const { client, agent, dir, run } = await started();
   await client.logs.create('jobs', { compact: true });
@@ -285,6 +364,21 @@ it('checks all permissions before it writes', async () => {
   expect(await restore('shared --as b2 --no-cursors')).toMatchObject({ status: 0 });
 });
 
+it('needs no permissions of their own for the dead letters of a log', async () => {
+  const { root, create, runAsTeam } = await nodeWith('*, consume', 'copy, admin', 'copy, produce', 'group:mine, admin');
+  await create('orders');
+  await root.log('orders').append('tea');
+  const worker = root.consumer({ group: 'mine', logs: 'orders', maxAttempts: 1, on: { error() {}, deadLetter() {} } });
+  onTestFinished(() => worker.close());
+  void worker.run(() => Promise.reject(new Error('declined')));
+  const letters = async () => (await root.groups.describe('mine')).logs.map(({ deadLetters }) => deadLetters);
+  await expect.poll(letters, patiently).toEqual([1]);
+  await worker.close();
+  await runAsTeam('backup', 'backup');
+  expect(await runAsTeam('log', 'restore', 'orders', '--from', 'backup', '--as', 'copy')).toMatchObject({ status: 0 });
+  expect(await letters()).toEqual([1, 1]);
+});
+
 it('says what to do with default, forks, dead letters and wrong names', async () => {
   const { client, agent, run } = await started();
   await client.append('tea');
@@ -307,7 +401,8 @@ it('says what to do with default, forks, dead letters and wrong names', async ()
     const { status, err } = await run(`log restore ${line}`);
     expect([status > 0, err]).toEqual([true, expect.stringContaining(problem)]);
   }
-  expect((await run('log restore orders --from backup --as first')).err).toContain('dead letters are not restored');
+  const first = await run('log restore orders --from backup --as first --no-cursors');
+  expect(first.err).toContain('dead letters are not restored with --no-cursors');
   for (const line of [
     'default --from backup --as second',
     'orders --from single --as third',

@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
 import {
   anyGroupNameProblem,
@@ -71,10 +72,21 @@ export class GroupsClient implements Groups {
 
   async describe(name: string, options?: { readonly lag?: boolean }): Promise<GroupDetails> {
     this.#scope.components.unknownOptions?.check('groups.describe', options);
+    return await this.#describe(name, options?.lag === false ? { omitsLag: true } : {});
+  }
+
+  describeForBackup(name: string): Promise<GroupDetails> {
+    return this.#describe(name, { omitsLag: true, includesProgress: true });
+  }
+
+  async #describe(
+    name: string,
+    wanted: Pick<groupsV1.DescribeGroupRequest, 'omitsLag' | 'includesProgress'>,
+  ): Promise<GroupDetails> {
     const group = named(name);
     const logs: GroupLogDescription[] = [];
     for (let after = ''; ; ) {
-      const request = { group, after, limit: pageMax, ...(options?.lag === false && { omitsLag: true }) };
+      const request = { group, after, limit: pageMax, ...wanted };
       const answer = await this.#call((client, how) => client.describeGroup(request, how));
       logs.push(...answer.logs.map(logOf));
       after = answer.next;
@@ -278,6 +290,7 @@ function logOf({
   isRepeating,
   superseded,
   metadata,
+  progress,
 }: groupsV1.GroupLog): GroupLogDescription {
   return {
     ...{ log, logId, ...(memberId !== '' && { memberId }), cursor: Number(cursor) },
@@ -311,6 +324,7 @@ function logOf({
       },
     }),
     ...(metadata !== undefined && { metadata }),
+    ...(progress !== undefined && { progress: { ...progress, data: Buffer.from(progress.data).toString('base64') } }),
     ...(restoredResults !== undefined && { restoredResults: restoredResults.nextOffsets.map(Number) }),
     ...(restoredResults?.grown !== undefined && { restoredShares: sharesOf(restoredResults) }),
   };

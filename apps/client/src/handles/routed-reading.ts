@@ -56,6 +56,10 @@ export class RoutedReading<T> implements Reading<T> {
     return this.#only?.compaction;
   }
 
+  get hasTransactions(): boolean | undefined {
+    return this.#only?.hasTransactions;
+  }
+
   get blockedBy(): BlockingTransaction | undefined {
     return this.#only?.blockedBy;
   }

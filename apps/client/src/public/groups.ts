@@ -125,6 +125,8 @@ export interface GroupLogDescription {
   readonly supersededLetters?: Readonly<Record<string, readonly (readonly [first: number, next: number])[]>>;
   /** What a Kafka client has committed together with the cursor. */
   readonly metadata?: string;
+  /** @internal Only from `describeForBackup`. `data` is in base64. */
+  readonly progress?: { readonly format: string; readonly data: string; readonly counts: number[] };
 }
 
 /** What members of a group have asked for. The group remembers it after they have stopped. */
@@ -248,6 +250,8 @@ export interface Groups {
   list(options?: { readonly prefix?: string }): AsyncIterable<GroupSummary>;
   /** @internal Whether `list` omits any group. False from servers of earlier releases. */
   hasHidden(): Promise<boolean>;
+  /** @internal As `describe` without the lag, but with the progress of the members. */
+  describeForBackup(name: string): Promise<GroupDetails>;
   /**
    * Needs the permission `describe`, `join` or `admin` for `group:NAME`.
    *

@@ -158,6 +158,8 @@ export interface Reading<T> extends AsyncIterable<LogRecord<T>> {
 
   /** @internal The start of the log by the last response. 0 from servers of earlier releases. */
   readonly trimmedOffset?: number | undefined;
+  /** @internal Whether transactions have written to the log recently. */
+  readonly hasTransactions?: boolean | undefined;
 
   /** @internal Whether the first response has shown that the name is that of a partitioned log. */
   readonly isPartitioned?: boolean;

@@ -78,6 +78,10 @@ export class LogReading<T> implements Reading<T> {
     return this.#stream.compaction;
   }
 
+  get hasTransactions(): boolean {
+    return this.#stream.hasTransactions;
+  }
+
   get blockedBy(): BlockingTransaction | undefined {
     return this.#stream.blockedBy;
   }

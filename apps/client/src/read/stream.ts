@@ -121,6 +121,7 @@ export class BatchStream {
   lineage: string | undefined;
   /** Trims or retention have removed the records before this offset, by the last response. */
   trimmedOffset = 0;
+  hasTransactions = false;
   /** The state of a compacted log by the last response. */
   compaction: CompactionView | undefined;
   /** The open transaction that holds back records of the log, by the last response. */
@@ -320,6 +321,7 @@ export class BatchStream {
     this.lineage = response.lineage;
     this.blockedBy = response.blockedBy && decodeBlocking(response.blockedBy);
     // Servers of earlier releases report a trim only for a compacted log.
+    this.hasTransactions ||= response.hasTransactions === true;
     this.trimmedOffset = Number(response.trimmedOffset ?? this.compaction?.firstOffset ?? 0);
     const { from } = this.#init;
     const notBefore = typeof from === 'object' && 'time' in from ? from.time : Number.NEGATIVE_INFINITY;

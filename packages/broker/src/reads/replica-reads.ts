@@ -69,7 +69,10 @@ export async function* readReplica(
         const endOffset = Math.max(nextOffset, readableEnd, linearizable ? confirmedEnd : 0);
         const startOffset = replica.firstOffset;
         const trimmedOffset = startOffset > untrimmedStart ? startOffset : undefined;
-        const part = { bytes, nextOffset, endOffset, startOffset, trimmedOffset, lineage, isClosed, logId, compaction };
+        const part = {
+          ...{ bytes, nextOffset, endOffset, startOffset, trimmedOffset, lineage, isClosed, logId, compaction },
+          ...(replica.hasTransactions && { hasTransactions: true }),
+        };
         if (blocking === undefined) yield part;
         else yield { ...part, logEndOffset: replica.endOffset, blockedBy: uncommitted ? undefined : blocking };
       }

@@ -82,6 +82,7 @@ export class LogPeer {
         endOffset: Number(response.endOffset),
         ...(response.logEndOffset !== undefined && { logEndOffset: Number(response.logEndOffset) }),
         ...(response.blockedBy && { blockedBy: decodeBlocking(response.blockedBy) }),
+        ...(response.hasTransactions && { hasTransactions: true }),
         trimmedOffset: response.trimmedOffset === undefined ? undefined : Number(response.trimmedOffset),
         lineage: response.lineage,
         isClosed: response.isClosed,

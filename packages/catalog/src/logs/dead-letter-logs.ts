@@ -80,7 +80,7 @@ export class DeadLetterLogs {
     const operations: Operation[] = [];
     const unused = namesFor(source);
     for (const stored of await readDeadLetterLogs(store, source)) {
-      const { deletedMs: _, isDeletedWithSource, ...log } = stored.log;
+      const { deletedMs: _, restore: _restore, isDeletedWithSource, ...log } = stored.log;
       if (!isDeletedWithSource) continue;
       conditions.push({ key: keys.log(log.id), modRevision: stored.revision });
       if (log.state !== 'deleted') {
@@ -182,7 +182,7 @@ function withType({ log, revision }: StoredEntry, source: CatalogLog): Plan<Cata
 }
 
 /** `orders.dead`, and then names with a part of the source's id: `orders.1a2b3c4d.dead`. */
-function namesFor({ id, name }: CatalogLog): string[] {
+export function namesFor({ id, name }: CatalogLog): string[] {
   // Older nodes and clients that can name the source must be able to name its dead letters.
   const fits = isClassicLogName(name) ? isClassicLogName : isLogName;
   const others = Array.from({ length: namesMax - 1 }, (_, at) => {

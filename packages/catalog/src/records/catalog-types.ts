@@ -358,6 +358,8 @@ export interface LogInBackup extends Pick<CatalogLog, 'settings' | 'stream'> {
   /** The append time of the last record, in ms since 1970. Only a compacted log needs it. */
   readonly lastAppendTimeMs: number;
   readonly isClosed: boolean;
+  /** @internal */
+  readonly deadLetters?: readonly LogInBackup[];
 }
 
 /** A log to restore: one of `logs`, or with `partitioned` its partitions. */
@@ -374,17 +376,23 @@ export interface RestoreCatalog {
   /**
    * Creates the hidden logs, or finds those of an earlier call with the same source.
    *
-   * @returns the id of the log or the partitioned log, and the logs in the wanted order
+   * @returns the id of the log or the partitioned log, and the logs and their dead-letter logs in
+   *   the wanted order. The latter are left out until all nodes can restore them
    */
   begin(
     wanted: WantedRestore,
     options?: Cancellation,
-  ): Promise<{ readonly id: string; readonly logs: readonly CatalogLog[] }>;
+  ): Promise<{
+    readonly id: string;
+    readonly logs: readonly CatalogLog[];
+    /** @internal */
+    readonly deadLetters?: readonly CatalogLog[];
+  }>;
   /**
    * Gives a restored log its name. Succeeds if it has the name already.
    *
-   * @param options `requireComplete` throws unless all these logs have their records.
-   *   `beforeNaming` is called after it, if the name is free
+   * @param options `requireComplete` throws unless all these logs have their records. They include
+   *   the dead-letter logs. `beforeNaming` is called after it, if the name is free
    */
   finish(
     log: Pick<CatalogLog, 'id' | 'name'>,

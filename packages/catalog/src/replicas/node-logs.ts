@@ -191,6 +191,7 @@ export class NodeLogs {
       hasGrowth: () => features.has('growth'),
       // Any backup may contain blanks.
       hasRestores: () => features.has('logRestore') && features.has('transactions'),
+      hasRestoredLetters: () => features.has('restoredLetters'),
       hasDeletionReserves: () => features.has('deletionReserves'),
       isFull() {
         const member = system.opened?.member;

@@ -2,6 +2,8 @@ import { defaultLog, partitionName } from '@commitlog/api';
 import { newId, pagesOf } from '@commitlog/cluster/internal';
 import { restoredAheadMsMax } from '@commitlog/replicated-log';
 import type { ActivationComponents } from '../logs/activation.js';
+import { namesFor } from '../logs/dead-letter-logs.js';
+import { rewriting } from '../logs/deletion.js';
 import type { LogCount } from '../logs/log-count.js';
 import type { LogNames } from '../logs/log-names.js';
 import {
@@ -16,7 +18,15 @@ import { unreserved } from '../logs/reserved-names.js';
 import { requireWanted } from '../partitioned/partitioned-creation.js';
 import { founding } from '../placement/founding.js';
 import { CatalogError, needsUpgrade, purgeCommand } from '../records/catalog-error.js';
-import { isExpired, keys, ownCopy, prefixes, putLog, readEntry } from '../records/catalog-records.js';
+import {
+  isExpired,
+  keys,
+  ownCopy,
+  prefixes,
+  putLog,
+  readDeadLetterLogs,
+  readEntry,
+} from '../records/catalog-records.js';
 import type {
   Cancellation,
   Catalog,
@@ -41,6 +51,7 @@ interface RestoresComponents extends ActivationComponents, SettingsComponents {
   readonly count: LogCount;
   readonly names: LogNames;
   readonly hasRestores?: () => boolean;
+  readonly hasRestoredLetters?: () => boolean;
   readonly isFull?: () => boolean;
 }
 
@@ -54,7 +65,8 @@ const sourcePattern = /^[\w-]{1,64}$/;
 
 /**
  * A log that is being restored is a deleted log with the field `restore`: it has replicas, but no
- * client finds it. An undeletion ends the restore. `RestoreCatalog` describes the methods.
+ * client finds it. An undeletion ends the restore, also that of its dead letters, which count as
+ * deleted together with it. `RestoreCatalog` describes the methods.
  */
 export class Restores implements RestoreCatalog {
   readonly #with: RestoresComponents;
@@ -67,7 +79,7 @@ export class Restores implements RestoreCatalog {
     const { store, hasRestores, requireBucket } = this.#with;
     if (hasRestores?.() === false) throw needsUpgrade('to restore a log into a running cluster');
     requireValid(wanted, this.#with);
-    if (wanted.logs.some(({ settings }) => startsArchiving(settings))) await requireBucket?.();
+    if (withLetters(wanted.logs).some(({ settings }) => startsArchiving(settings))) await requireBucket?.();
     for (;;) {
       const begun = await transact(store, () => this.#nextStep(wanted), options);
       if (begun !== undefined) return begun;
@@ -86,10 +98,13 @@ export class Restores implements RestoreCatalog {
     const plain = (await readEntry(store, id, { isCurrent: false }))?.log;
     const log = all?.log ?? plain;
     const isDeleted = log?.deletedMs !== undefined && log.restore === undefined;
-    if (log?.name !== name || isDeleted || plain?.partition !== undefined) throw erased(name);
+    const isPart = (plain?.partition ?? plain?.deadLettersOf) !== undefined;
+    if (log?.name !== name || isDeleted || isPart) throw erased(name);
     if (log.restore !== undefined && all?.task === undefined) {
-      const hidden = partitions ?? [plain!];
-      if (hidden.length < (all?.log.restore?.logCount ?? 1)) throw erased(name);
+      const sources = partitions ?? [plain!];
+      if (sources.length < (all?.log.restore?.logCount ?? 1)) throw erased(name);
+      const hidden = [...sources];
+      for (const source of sources) hidden.push(...(await this.#hiddenLetters(source)));
       await requireComplete(hidden);
       const owner = await this.#ownerOf(name);
       if (owner === undefined) await beforeNaming?.(hidden);
@@ -126,7 +141,7 @@ export class Restores implements RestoreCatalog {
     const missing = wanted.logs.filter((log) => !byName.has(nameOf(log, wanted)));
     if (missing.length === 0) {
       const logs = wanted.logs.map((log) => byName.get(nameOf(log, wanted))!);
-      return { result: { id: stored?.log.id ?? logs[0]!.id, logs } };
+      return await this.#letterStep(wanted, { id: stored?.log.id ?? logs[0]!.id, logs });
     }
     if (stored !== undefined && hidden.length + missing.length !== stored.log.restore!.logCount) {
       throw otherRestore(stored.log);
@@ -142,6 +157,43 @@ export class Restores implements RestoreCatalog {
       ...missing.slice(0, stepPartitions).map((log) => this.#creation(this.#newLog(log, wanted, all))),
     ];
     return { result: undefined, transaction: transactionOf(joined(parts)) };
+  }
+
+  /** As `#nextStep`, for the dead letters of logs that all exist. */
+  async #letterStep(wanted: WantedRestore, begun: Begun): Promise<Plan<Begun | undefined>> {
+    const { store, count, hasRestoredLetters } = this.#with;
+    if (hasRestoredLetters?.() === false) return { result: begun };
+    const deadLetters: CatalogLog[] = [];
+    const parts: Part[] = [];
+    for (const [at, { id }] of begun.logs.entries()) {
+      const inBackup = wanted.logs[at]!.deadLetters ?? [];
+      if (inBackup.length === 0) continue;
+      const stored = await readEntry(store, id, { isCurrent: false });
+      // Another call has finished or purged the restore, which the next step finds.
+      if (stored?.log.state !== 'deleted') return { result: undefined };
+      const known = await this.#hiddenLetters(stored.log);
+      const logs = inBackup.map((letters, index) => {
+        // The undeletion gives it the first of these names that is free then.
+        const name = namesFor(stored.log)[index];
+        if (name === undefined) throw invalid('dead_letters', `at most ${index} logs`);
+        const link = { name, deadLettersOf: id, isDeletedWithSource: true };
+        return known.find((log) => log.name === name) ?? { ...this.#newLog(letters, wanted), ...link };
+      });
+      deadLetters.push(...logs);
+      const missing = logs.filter((log) => !known.includes(log));
+      if (missing.length === 0) continue;
+      await count.requireRoom(...missing.map(({ name }) => name));
+      const link = rewriting(stored, { ...stored.log, deadLetterLogs: logs.map((log) => log.id) });
+      parts.push(link, ...missing.map((log) => this.#creation(log)));
+      if (parts.length >= 2 * stepPartitions) break;
+    }
+    if (parts.length === 0) return { result: { ...begun, deadLetters } };
+    return { result: undefined, transaction: transactionOf(joined(parts)) };
+  }
+
+  async #hiddenLetters(source: CatalogLog): Promise<readonly CatalogLog[]> {
+    const found = await readDeadLetterLogs(this.#with.store, source);
+    return found.flatMap(({ log }) => (log.restore === undefined ? [] : log));
   }
 
   /** The undeletion checks the name again, in its transaction. */
@@ -196,7 +248,7 @@ export class Restores implements RestoreCatalog {
   }
 
   /** Its creation time is new, so that a backup does not take it for the former log. */
-  #newLog(log: LogInBackup, wanted: WantedRestore, all: PartitionedLog | undefined): CatalogLog {
+  #newLog(log: LogInBackup, wanted: WantedRestore, all?: PartitionedLog): CatalogLog {
     const { clock, random } = this.#with;
     const { settings, stream, partition, firstOffset, endOffset, isClosed } = log;
     const nowMs = clock.wallMs();
@@ -226,6 +278,10 @@ function nameOf({ partition }: LogInBackup, { name }: WantedRestore): string {
   return partition === undefined ? name : partitionName(name, partition.index);
 }
 
+function withLetters(logs: readonly LogInBackup[]): readonly LogInBackup[] {
+  return logs.flatMap((log) => [log, ...(log.deadLetters ?? [])]);
+}
+
 function markOf({ source, pointMs }: WantedRestore): UnfinishedRestore {
   return { source, ...(pointMs !== undefined && { pointMs }) };
 }
@@ -247,7 +303,10 @@ function requireValid(wanted: WantedRestore, components: RestoresComponents): vo
   if (logs.length === 0 || names.size < logs.length || !logs.every(fits)) {
     throw invalid('logs', 'one log, or different partitions of the partitioned log');
   }
-  for (const log of logs) {
+  if (logs.some(({ deadLetters = [] }) => deadLetters.some(({ settings }) => settings.compaction !== undefined))) {
+    throw invalid('dead_letters', 'logs that are not compacted');
+  }
+  for (const log of withLetters(logs)) {
     requireSettings(log.settings, components);
     if (log.stream !== undefined) requireStream(log.stream, log.settings);
     if (log.firstOffset > log.endOffset) throw invalid('first_offset', 'at most end_offset');

@@ -11,7 +11,9 @@ export class UnfinishedRestores {
 
   /** Call this for each log, and when it has changed. */
   note(log: CatalogLog): void {
-    if (log.restore !== undefined && log.state === 'deleted') this.#logs.set(log.id, log);
+    const isUnfinished = log.restore !== undefined && log.state === 'deleted';
+    // Dead letters belong to the restore of their source.
+    if (isUnfinished && log.deadLettersOf === undefined) this.#logs.set(log.id, log);
     else this.#logs.delete(log.id);
   }
 

@@ -201,3 +201,40 @@ it.each(both)('warns after an hour that %s is not finished, until it is purged',
     expect(await warningsAfter(7_200_000)).toEqual([]);
   }),
 );
+
+const withLetters = (wanted: WantedRestore): WantedRestore => ({
+  ...wanted,
+  logs: wanted.logs.map((each) => ({ ...each, deadLetters: [log] })),
+});
+
+it.each(both)('shows the dead letters of %s together with it', (_, wanted) =>
+  inCatalog(async (catalog) => {
+    const begin = () => catalog.restores.begin(withLetters(wanted));
+    const [first, second] = await Promise.all([begin(), begin()]);
+    const ids = first.deadLetters!.map(({ id }) => id);
+    expect(second.deadLetters!.map(({ id }) => id)).toEqual(ids);
+    expect(await namesIn(catalog)).toEqual([]);
+    await expect(catalog.restores.finish(first.deadLetters![0]!, complete)).rejects.toThrow('begin the restore again');
+    const asked: string[] = [];
+    const requireComplete = async (logs: readonly { id: string }[]) => void asked.push(...logs.map(({ id }) => id));
+    await catalog.restores.finish({ id: first.id, name: 'orders' }, { requireComplete });
+    expect(asked).toEqual(expect.arrayContaining(ids));
+    for (const [at, { id, name }] of first.logs.entries()) {
+      const [shown] = await catalog.findDeadLetters(id);
+      expect([shown!.id, shown!.name, shown!.restore]).toEqual([ids[at], `${name}.dead`, undefined]);
+    }
+  }),
+);
+
+it('purges hidden dead letters with their log', () =>
+  inCatalog(async (catalog) => {
+    const { id, deadLetters } = await catalog.restores.begin(withLetters(plain));
+    await catalog.purge({ id, name: 'orders' });
+    expect((await catalog.findById(deadLetters![0]!.id))?.log.state).toBe('purged');
+  }));
+
+it('leaves out dead letters until all nodes can restore them', () =>
+  inCatalog(async (catalog, system) => {
+    system.hasRestoredLetters = false;
+    expect((await catalog.restores.begin(withLetters(plain))).deadLetters).toBeUndefined();
+  }));

@@ -31,6 +31,7 @@ export class TestSystem extends TestStore {
   hasHyphenParts = true;
   hasArchives = true;
   hasRestores = true;
+  hasRestoredLetters = true;
   isFull = false;
   requireBucket: () => Promise<void> = async () => {};
   readonly catalog: SystemCatalog = this.catalogOn(this.store);
@@ -50,6 +51,7 @@ export class TestSystem extends TestStore {
       hasTopics: () => this.hasTopics,
       hasArchives: () => this.hasArchives,
       hasRestores: () => this.hasRestores,
+      hasRestoredLetters: () => this.hasRestoredLetters,
       isFull: () => this.isFull,
       requireBucket: () => this.requireBucket(),
     });

@@ -28,6 +28,8 @@ import type { Roster } from '../state/kafka-protocol.js';
 import { cursorGrowth } from '../state/key-limits.js';
 import { leaseMs } from '../state/lease.js';
 import type { From } from '../state/member.js';
+import { storedBytesOf } from '../state/progress.js';
+import { sharesOf, wholeProgress } from '../state/shares.js';
 import { supersededIn } from '../state/superseded-letters.js';
 import { isResetNeeded, requireUnchanged, within } from './conditions.js';
 import { requireCursors } from './cursor-permissions.js';
@@ -46,7 +48,7 @@ export interface GroupAdministrationComponents {
 
 /** Number of groups or logs in a response, by default and at most. */
 const page = { default: 100, max: 1000 };
-/** A response ends after this much metadata of Kafka's commits, so that it fits into a message. */
+/** A response ends after this much metadata and progress, so that it fits into a message. */
 const metadataBytesMax = 2 ** 20;
 /** Number of logs that are asked for a position at the same time. */
 const askingMax = 64;
@@ -128,7 +130,7 @@ export class GroupAdministration {
 
   /** @param deadlineMs when the caller gives up, in ms since 1970 */
   async describe(
-    { group: name, after, limit, omitsLag = false }: groupsV1.DescribeGroupRequest,
+    { group: name, after, limit, omitsLag = false, includesProgress = false }: groupsV1.DescribeGroupRequest,
     principal: Principal,
     deadlineMs: number = Number.POSITIVE_INFINITY,
   ): Promise<groupsV1.DecodedDescribeGroupResponse> {
@@ -163,7 +165,7 @@ export class GroupAdministration {
     const { createdMs, subscriptions = [], kafkaUsedMs } = record;
     const wanted = pageOf(limit);
     const rest = cursors.filter(({ log }) => log.name > after);
-    const shown = withinBytes(rest.slice(0, wanted));
+    const shown = withinBytes(rest.slice(0, wanted), includesProgress);
     const lags = await this.#lagsOf(omitsLag ? [] : shown, deadlineMs);
     return {
       group: { group, members: members.length, logs: cursors.length, createTimeMs: BigInt(createdMs) },
@@ -185,6 +187,7 @@ export class GroupAdministration {
         ...reportedRepeats(stored!, this.#with.index),
         ...(mayConsume(principal, log, this.#with) ? statuses.get(log.id) : withoutErrorTexts(statuses.get(log.id))),
         metadata: stored!.metadata,
+        ...(includesProgress && reportedWholeProgress(stored!)),
         ...lags.get(log.id),
       })),
       next: rest.length > shown.length ? shown.at(-1)!.log.name : '',
@@ -506,10 +509,16 @@ function inTurn<T>(turns: TaskLimit, signal: AbortSignal, ask: () => Promise<T>)
   });
 }
 
-function withinBytes(cursors: readonly CursorOf[]): readonly CursorOf[] {
+function reportedWholeProgress(stored: StoredCursor): Pick<groupsV1.GroupLog, 'progress'> {
+  const { format = '', data, counts = [] } = wholeProgress(stored) ?? {};
+  return data === undefined ? {} : { progress: { format, data: Buffer.from(data, 'base64'), counts } };
+}
+
+function withinBytes(cursors: readonly CursorOf[], includesProgress: boolean): readonly CursorOf[] {
   let bytes = 0;
   return cursors.filter(({ stored }) => {
     bytes += Buffer.byteLength(stored?.metadata ?? '');
+    if (includesProgress) for (const { progress } of sharesOf(stored!)) bytes += storedBytesOf(progress);
     return bytes <= metadataBytesMax;
   });
 }

@@ -1,5 +1,6 @@
 import type { SystemStore } from '@commitlog/cluster';
 import { pagesOf } from '@commitlog/cluster/internal';
+import { KvError } from '@commitlog/kv';
 import type { Clock } from '@commitlog/runtime';
 import {
   CursorScan,
@@ -8,7 +9,9 @@ import {
   groupKeys,
   lettersAhead,
   resetCursor,
+  type StoredCursor,
 } from '../state/group-records.js';
+import { progressBefore, progressOf } from '../state/progress.js';
 import { abortBeforeRecovery, abortMatching, type ScanComponents } from '../transactions/direct-aborts.js';
 import type { StoredId } from '../transactions/transaction-records.js';
 import { beginEpoch } from './log-epochs.js';
@@ -47,7 +50,7 @@ export async function cursorsAhead(ends: Ends, components: RewindComponents): Pr
  * Transactions with offsets after the ends are aborted. That comes last, because members can add
  * offsets until they are removed.
  *
- * @throws an error if a cursor has changed meanwhile: call this again
+ * @throws KvError, also if a cursor has changed meanwhile: call this again
  */
 export async function rewindLogs(ends: Ends, components: ScanComponents): Promise<void> {
   await abortBeforeRecovery([...ends.keys()], components);
@@ -60,10 +63,9 @@ export async function rewindLogs(ends: Ends, components: ScanComponents): Promis
 
 async function rewindOnce(ends: Ends, components: ScanComponents): Promise<void> {
   for await (const page of cursorPages(ends, components)) {
-    const puts = page.map(({ key, log, stored }) => {
-      const value = encodeCursor(resetCursor(stored, Math.min(stored.cursor, ends.get(log)!), lettersAhead(stored)));
-      return { kind: 'put', key, value } as const;
-    });
+    const puts = page.map(
+      ({ key, log, stored }) => ({ kind: 'put', key, value: encodeCursor(rewound(stored, ends.get(log)!)) }) as const,
+    );
     const groups = new Set(page.map(({ group }) => group));
     const rosters = Array.from(groups, (group) => ({ kind: 'delete', key: groupKeys.roster(group) }) as const);
     const { succeeded } = await components.store.transact({
@@ -82,8 +84,15 @@ async function rewindOnce(ends: Ends, components: ScanComponents): Promise<void>
   if ([...states.values()].some(isAhead)) throw changed();
 }
 
+/** Without an owner, a cursor keeps what is still true of the remaining records. */
+function rewound(stored: StoredCursor, endOffset: number): StoredCursor {
+  const reset = resetCursor(stored, Math.min(stored.cursor, endOffset), lettersAhead(stored));
+  if (stored.owner !== '' || stored.shares !== undefined || stored.cursor > endOffset) return reset;
+  return { ...reset, metadata: stored.metadata, progress: progressBefore(endOffset, progressOf(stored), reset) };
+}
+
 function changed(): Error {
-  return new Error('a consumer group has changed its cursor during the recovery');
+  return new KvError('unavailable', 'a consumer group has changed its cursor while the log was rewound: try again');
 }
 
 async function* cursorPages(

@@ -45,34 +45,21 @@ function epochContent(ends: Ends, nowMs: number, before = 0): Content {
 /**
  * Call this before the logs take new records.
  *
- * @param options.isOnce leaves out the logs that have gone back before
  * @throws KvError
  */
 export async function beginEpoch(
   ends: Ends,
   { store, clock }: { readonly store: SystemStore; readonly clock: Clock },
-  { isOnce = false }: { readonly isOnce?: boolean } = {},
 ): Promise<void> {
   for (let done = 0; done < ends.length; ) {
     const stored = await store.get(keys.epoch);
-    const page = ends.slice(done, done + pageKeys);
-    const wanted = isOnce ? await withoutEpoch(page, store) : page;
-    if (wanted.length === 0) {
-      done += pageKeys;
-      continue;
-    }
-    const content = epochContent(wanted, clock.wallMs(), numberIn(stored));
+    const content = epochContent(ends.slice(done, done + pageKeys), clock.wallMs(), numberIn(stored));
     const { succeeded } = await store.transact({
       if: [{ key: keys.epoch, modRevision: stored?.modRevision ?? 0 }],
       do: content.map(([key, value]) => ({ kind: 'put', key, value })),
     });
     if (succeeded) done += pageKeys;
   }
-}
-
-async function withoutEpoch(ends: Ends, store: Pick<SystemStore, 'range'>): Promise<Ends> {
-  const found = await Promise.all(ends.map(([log]) => store.range({ prefix: keys.ends(log), ...ownCopy })));
-  return ends.filter((_, at) => found[at]!.entries.length === 0);
 }
 
 /** The epoch in this node's copy of the store. It is 0 until a log goes back. */

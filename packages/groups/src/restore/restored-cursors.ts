@@ -1,6 +1,7 @@
 import { type groupsV1, partitionName, partitionsMax } from '@commitlog/api';
 import { type RecordView, type ResultSource, records, resultSourceOf } from '@commitlog/record';
 import { firstCursor, resultsAhead, type StoredCursor, type Subscription } from '../state/group-records.js';
+import { type PortableProgress, progressBefore } from '../state/progress.js';
 
 export interface GroupToRestore {
   readonly name: string;
@@ -34,6 +35,8 @@ export interface GroupToRestore {
   readonly restoredResults?: ReadonlyMap<string, Readonly<Record<number, number>>>;
   /** What Kafka clients have committed together with each cursor. */
   readonly metadata?: ReadonlyMap<string, string>;
+  /** @internal Which records after each cursor are finished, or wait for a retry. */
+  readonly progress?: ReadonlyMap<string, PortableProgress>;
   /** Only Kafka clients have used the group. Its seven days begin again with the restore. */
   readonly expires?: boolean | undefined;
 }
@@ -134,15 +137,18 @@ export class RestoredCursors {
       const epoch = Math.min(Math.max(first.epoch, ...laterEpochs), first.epoch + epochsAheadMax);
       const outputLog = group.outputs?.get(log);
       const takesReplays = group.takesReplays?.get(log);
+      const start = { epoch, cursor: Math.min(cursor, input.nextOffset) };
+      // Only the restored results say what a transform has finished.
+      const progress = outputLog === undefined && last === undefined ? group.progress?.get(log) : undefined;
       cursors.set(log, {
         ...first,
         ...(Object.keys(ahead).length > 0 && { restoredResults: ahead }),
         outputLog,
         takesReplays,
         metadata: group.metadata?.get(log),
-        epoch,
+        ...start,
         resetEpoch: epoch,
-        cursor: Math.min(cursor, input.nextOffset),
+        ...(progress && { progress: progressBefore(input.nextOffset, progress, start) }),
       });
     }
     return cursors;

@@ -29,7 +29,7 @@ import type { Commit, Roster } from './kafka-protocol.js';
 import { expiryOf, leaseMs } from './lease.js';
 import type { CursorOwner, From, HeldReport, Member, MemberReport } from './member.js';
 import { Plan, type Vacancy } from './plan.js';
-import { type ProgressReport, storedBytesOf, withProgress } from './progress.js';
+import { type ProgressReport, progressBytesMax, storedBytesOf, withProgress } from './progress.js';
 import { granted, isSplittable, shareOf, sharesOf, withShare, withShares } from './shares.js';
 import { type SupersededLetters, supersededBefore, withSuperseded } from './superseded-letters.js';
 
@@ -37,8 +37,6 @@ import { type SupersededLetters, supersededBefore, withSuperseded } from './supe
 const silentMs = 1500;
 /** How long members that wait for a log send more requests than others, in ms. */
 const impatientMs = 5000;
-/** Size of the progress of all shares of a log, which must fit into one value of the store. */
-const progressBytesMax = 500_000;
 /** What the plan uses of a report. */
 const plannedFields = ['selection', 'isLeaving', 'progressFormat', 'takesNotes', 'sharesKeys'] as const;
 
@@ -358,6 +356,11 @@ export class Group {
     } else if (cursor > stored.cursor) {
       this.#cursors.move(log, { ...stored, cursor });
     }
+  }
+
+  /** @internal Adds a cursor from a backup, unless there is one, which members may have moved. */
+  restore(log: string, cursor: StoredCursor): void {
+    if (!this.cursors.has(log)) this.#cursors.change(log, cursor);
   }
 
   /** Begins or extends the replay of a log's dead letters. `undefined` ends it. */

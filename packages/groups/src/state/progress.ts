@@ -22,6 +22,9 @@ import type { StoredProgress, StoredShare } from './group-records.js';
 /** Progress cannot say that a record is further from its front. */
 const distanceMax = 2 ** 48 - 1;
 
+/** Size of the progress of all shares of a log, which must fit into one value of the store. */
+export const progressBytesMax = 500_000;
+
 /** What the owner of a log reports. */
 export type ProgressReport = Omit<StoredProgress, 'epoch' | 'format'> & { readonly format?: string | undefined };
 
@@ -71,6 +74,32 @@ export function encodedProgress(
   if (progress.front <= cursor || progress.front - cursor > distanceMax) return undefined;
   const { data, ...encoded } = encodeProgress(progress);
   return { ...encoded, data: data.toString('base64'), epoch, format, sequence: 0 };
+}
+
+/** Stored progress without its epoch, as a backup has it. */
+export type PortableProgress = Pick<StoredProgress, 'format' | 'data' | 'counts'>;
+
+/**
+ * What progress says of the records before an offset, for a share that begins an epoch. New records
+ * get the later offsets, and must not count as finished.
+ */
+export function progressBefore(
+  endOffset: number,
+  progress: PortableProgress | undefined,
+  { cursor, epoch }: Pick<StoredShare, 'cursor' | 'epoch'>,
+): StoredProgress | undefined {
+  if (progress === undefined) return undefined;
+  const stored = { ...progress, epoch, sequence: 0, front: 0, waiting: 0 };
+  const { front, fronts, lanes } = decodedProgress({ owner: '', epoch, cursor, skipped: 0, progress: stored });
+  const end = Math.min(front, endOffset);
+  return encodedProgress(
+    {
+      front: end,
+      fronts: fronts?.map((each) => Math.min(each, end)),
+      lanes: lanes.filter(({ offset }) => offset < end),
+    },
+    { cursor, epoch, format: progress.format },
+  );
 }
 
 /** The cursor after a report of its owner; `undefined` if the report is late or known. */

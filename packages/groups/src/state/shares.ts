@@ -1,6 +1,6 @@
 import { allSlots, frontOf, hasSlot, slotOf, slotsIn } from '@commitlog/api';
 import { orphaned } from './crashes.js';
-import type { StoredCursor, StoredShare } from './group-records.js';
+import type { StoredCursor, StoredProgress, StoredShare } from './group-records.js';
 import { decodedProgress, encodedProgress, handedOver, progressOf, type Reader } from './progress.js';
 
 /*
@@ -104,6 +104,15 @@ export function shownProgress(
     if (reported > share.cursor) waitingLanes += waiting;
   }
   return front > stored.cursor ? { front, waitingLanes } : undefined;
+}
+
+/** The progress of all shares as that of one; `undefined` if it says no more than the cursor. */
+export function wholeProgress(stored: StoredCursor): StoredProgress | undefined {
+  if (stored.shares === undefined) return shownProgress(stored) && progressOf(stored);
+  const { cursor, epoch, sharedFormat: format = '' } = stored;
+  // The joined share may begin after the stored cursor.
+  const joined = partOf(stored.shares, allSlots, { epoch, format });
+  return joined.progress ?? encodedProgress({ front: joined.cursor, lanes: [] }, { cursor, epoch, format });
 }
 
 /** One share without an owner, for some slots of other shares. It repeats and skips nothing. */

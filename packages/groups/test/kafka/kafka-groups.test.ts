@@ -1,6 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import { GroupCoordinator } from '../../src/coordinator.js';
 import { rewindLogs } from '../../src/restore/cursor-rewind.js';
+import { rewindRestored } from '../../src/restore/restored-logs.js';
 import { KeyCount } from '../../src/rounds/key-count.js';
 import { TestGroups } from '../groups.js';
 import { joinRequest } from '../kafka-requests.js';
@@ -136,6 +137,31 @@ it('shows a group as empty whose members have died together with the coordinator
   expect(await phase()).toBe('assigning');
   await system.pass(13_000);
   expect(await phase()).toBe('empty');
+});
+
+it.each([
+  ['its restored cursor', [{ cursor: 7n, metadata: 'kept' }], { offset: 7, metadata: 'kept' }],
+  ['the start, without a restored cursor', [], { offset: 5 }],
+])('makes a member of a restored topic join again at %s', async (_, restored, expected) => {
+  const { groups, system } = await opened(['other']);
+  const { kafka, restore } = groups.coordinator;
+  const { restores } = system.catalog;
+  const joined = await system.result(kafka.join('billing', joinRequest('a', { topics: ['orders'] })));
+  await system.result(kafka.sync('billing', { ...joined, shares: new Map() }));
+  const settings = { replicas: 3, retention: {} } as const;
+  const log = { settings, firstOffset: 5, endOffset: 9, lastAppendTimeMs: 0, isClosed: false };
+  const { id, logs } = await system.result(restores.begin({ name: 'orders', source: 'one', logs: [log] }));
+  const cursors = restored.map((cursor) => ({ ...cursor, log: 'orders', logId: id }));
+  const admin = { kind: 'client', subject: 'admin' } as const;
+  await system.result(restore.add({ group: 'billing', cursors, isDryRun: false, expires: true }, admin));
+  const beforeNaming = () => rewindRestored(logs, system);
+  await system.result(restores.finish({ id, name: 'orders' }, { requireComplete: async () => {}, beforeNaming }));
+  const commit = () => system.result(kafka.commit('billing', joined, [{ log: id, offset: 50, metadata: '' }]));
+  // The coordinator notices the change, and reads the groups again.
+  await expect(commit()).rejects.toThrow('try again');
+  await expect(commit()).rejects.toMatchObject({ code: 'UNKNOWN_MEMBER_ID' });
+  expect((await system.result(kafka.committed('billing'))).get(id)).toMatchObject(expected);
+  await expect(system.result(beforeNaming())).rejects.toThrow('another call has ended the restore');
 });
 
 it('makes members join again at the new end after a recovery of their log', async () => {

@@ -68,6 +68,11 @@ export class CarriedLog extends ServedLog {
     return this.#successor?.stableEndOffset ?? super.stableEndOffset;
   }
 
+  /** @internal */
+  override get hasTransactions(): boolean {
+    return this.#successor?.hasTransactions ?? super.hasTransactions;
+  }
+
   override get openTransactions(): readonly OpenTransaction[] {
     return this.#successor?.openTransactions ?? super.openTransactions;
   }

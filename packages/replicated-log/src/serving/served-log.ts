@@ -196,6 +196,11 @@ export class ServedLog {
     return this.#with.state.stableEnd.nextOffset;
   }
 
+  /** @internal Whether the log still knows of a transaction. It forgets one with its producer. */
+  get hasTransactions(): boolean {
+    return this.#with.state.transactions !== undefined;
+  }
+
   /** As far as this member knows them. The one that holds the stable end comes first. */
   get openTransactions(): readonly OpenTransaction[] {
     const open = this.#with.state.transactions?.open ?? [];

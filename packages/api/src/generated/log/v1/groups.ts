@@ -773,7 +773,11 @@ export interface DescribeGroupRequest {
    * Omits the end and the lag of each log, for which the server must read it. Servers of earlier
    * releases ignore this field.
    */
-  omitsLag?: boolean | undefined;
+  omitsLag?:
+    | boolean
+    | undefined;
+  /** Adds `progress` to each log. Servers of earlier releases ignore this field. */
+  includesProgress?: boolean | undefined;
 }
 
 export interface DescribeGroupResponse {
@@ -914,12 +918,25 @@ export interface GroupLog {
     | bigint
     | undefined;
   /** Present if several members share the log. Its cursor is then the lowest of theirs. */
-  sharedBy?: MemberIds | undefined;
+  sharedBy?:
+    | MemberIds
+    | undefined;
+  /** Only with `includes_progress`, and if it says more than the cursor. */
+  progress?: LogProgress | undefined;
 }
 
 /** {@link GroupLog} as it is received: with the fields that a sender may leave out. */
 export interface DecodedGroupLog extends GroupLog {
   replayEnds: ReplayEnd[];
+}
+
+/** Which records after a cursor are finished, and which wait for a retry, for all keys of a log. */
+export interface LogProgress {
+  /** As `progress_format` in GroupMember. */
+  format: string;
+  /** These two are as in Progress. */
+  data: Uint8Array;
+  counts: number[];
 }
 
 export interface MemberIds {
@@ -1073,6 +1090,11 @@ export interface RestoreCursorsRequest {
   expires: boolean;
 }
 
+/** {@link RestoreCursorsRequest} as it is received: with the fields that a sender may leave out. */
+export interface DecodedRestoreCursorsRequest extends RestoreCursorsRequest {
+  cursors: DecodedRestoredCursor[];
+}
+
 export interface RestoredCursor {
   /** Name and id of a log or a partition, from BeginRestore. */
   log: string;
@@ -1081,6 +1103,32 @@ export interface RestoredCursor {
   cursor: bigint;
   /** What a Kafka client has committed together with it. */
   metadata: string;
+  /** These three are as in GroupLog. Progress beyond the end of the log is ignored. */
+  progress?: LogProgress | undefined;
+  takesReplays?: boolean | undefined;
+  isRepeating?:
+    | boolean
+    | undefined;
+  /** One for each dead-letter log that is restored together with the log. */
+  replays?: RestoredReplay[] | undefined;
+}
+
+/** {@link RestoredCursor} as it is received: with the fields that a sender may leave out. */
+export interface DecodedRestoredCursor extends RestoredCursor {
+  replays: RestoredReplay[];
+}
+
+/** Which letters of a group in a restored dead-letter log are pending. */
+export interface RestoredReplay {
+  /** Id of the dead-letter log, from BeginRestore. */
+  lettersId: string;
+  /** The cursor of `<group>.replay`. Absent if it has none. */
+  cursor?:
+    | bigint
+    | undefined;
+  /** Where an unfinished replay ends. 0 if there is none. */
+  endOffset: bigint;
+  superseded: LetterRange[];
 }
 
 export interface RestoreCursorsResponse {
@@ -6260,7 +6308,7 @@ export const GroupSummary: MessageFns<GroupSummary> = {
 };
 
 function createBaseDescribeGroupRequest(): DescribeGroupRequest {
-  return { group: "", after: "", limit: 0, omitsLag: undefined };
+  return { group: "", after: "", limit: 0, omitsLag: undefined, includesProgress: undefined };
 }
 
 export const DescribeGroupRequest: MessageFns<DescribeGroupRequest> = {
@@ -6276,6 +6324,9 @@ export const DescribeGroupRequest: MessageFns<DescribeGroupRequest> = {
     }
     if (message.omitsLag !== undefined) {
       writer.uint32(104).bool(message.omitsLag);
+    }
+    if (message.includesProgress !== undefined) {
+      writer.uint32(112).bool(message.includesProgress);
     }
     return writer;
   },
@@ -6325,6 +6376,14 @@ export const DescribeGroupRequest: MessageFns<DescribeGroupRequest> = {
             message.omitsLag = reader.bool();
             continue;
           }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.includesProgress = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6346,6 +6405,7 @@ export const DescribeGroupRequest: MessageFns<DescribeGroupRequest> = {
     message.after = object.after ?? "";
     message.limit = object.limit ?? 0;
     message.omitsLag = object.omitsLag ?? undefined;
+    message.includesProgress = object.includesProgress ?? undefined;
     return message;
   },
 };
@@ -6702,6 +6762,7 @@ function createBaseGroupLog(): DecodedGroupLog {
     waitingLanes: undefined,
     unfinished: undefined,
     sharedBy: undefined,
+    progress: undefined,
   };
 }
 
@@ -6811,6 +6872,9 @@ export const GroupLog: MessageFns<GroupLog, DecodedGroupLog> = {
     }
     if (message.sharedBy !== undefined) {
       MemberIds.encode(message.sharedBy, writer.uint32(730).fork()).join();
+    }
+    if (message.progress !== undefined) {
+      LogProgress.encode(message.progress, writer.uint32(738).fork()).join();
     }
     return writer;
   },
@@ -7044,6 +7108,14 @@ export const GroupLog: MessageFns<GroupLog, DecodedGroupLog> = {
             message.sharedBy = MemberIds.decode(reader, reader.uint32());
             continue;
           }
+          case 92: {
+            if (tag !== 738) {
+              break;
+            }
+
+            message.progress = LogProgress.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7106,6 +7178,102 @@ export const GroupLog: MessageFns<GroupLog, DecodedGroupLog> = {
     message.sharedBy = (object.sharedBy !== undefined && object.sharedBy !== null)
       ? MemberIds.fromPartial(object.sharedBy)
       : undefined;
+    message.progress = (object.progress !== undefined && object.progress !== null)
+      ? LogProgress.fromPartial(object.progress)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseLogProgress(): LogProgress {
+  return { format: "", data: new Uint8Array(0), counts: [] };
+}
+
+export const LogProgress: MessageFns<LogProgress> = {
+  encode(message: LogProgress, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.format !== "") {
+      writer.uint32(82).string(message.format);
+    }
+    if (message.data.length !== 0) {
+      writer.uint32(90).bytes(message.data);
+    }
+    if (message.counts.length !== 0) {
+      writer.uint32(98).fork();
+      for (const v of message.counts) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): LogProgress {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseLogProgress();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.format = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.data = reader.bytes();
+            continue;
+          }
+          case 12: {
+            if (tag === 96) {
+              message.counts.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 98) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.counts.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<LogProgress>, I>>(base?: I): LogProgress {
+    return LogProgress.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<LogProgress>, I>>(object: I): LogProgress {
+    const message = createBaseLogProgress();
+    message.format = object.format ?? "";
+    message.data = object.data ?? new Uint8Array(0);
+    message.counts = object.counts?.map((e) => e) || [];
     return message;
   },
 };
@@ -8349,11 +8517,11 @@ export const SkipJobResponse: MessageFns<SkipJobResponse> = {
   },
 };
 
-function createBaseRestoreCursorsRequest(): RestoreCursorsRequest {
+function createBaseRestoreCursorsRequest(): DecodedRestoreCursorsRequest {
   return { group: "", cursors: [], isDryRun: false, expires: false };
 }
 
-export const RestoreCursorsRequest: MessageFns<RestoreCursorsRequest> = {
+export const RestoreCursorsRequest: MessageFns<RestoreCursorsRequest, DecodedRestoreCursorsRequest> = {
   encode(message: RestoreCursorsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.group !== "") {
       writer.uint32(82).string(message.group);
@@ -8370,7 +8538,7 @@ export const RestoreCursorsRequest: MessageFns<RestoreCursorsRequest> = {
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): RestoreCursorsRequest {
+  decode(input: BinaryReader | Uint8Array, length?: number): DecodedRestoreCursorsRequest {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -8427,10 +8595,10 @@ export const RestoreCursorsRequest: MessageFns<RestoreCursorsRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<RestoreCursorsRequest>, I>>(base?: I): RestoreCursorsRequest {
+  create<I extends Exact<DeepPartial<RestoreCursorsRequest>, I>>(base?: I): DecodedRestoreCursorsRequest {
     return RestoreCursorsRequest.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<RestoreCursorsRequest>, I>>(object: I): RestoreCursorsRequest {
+  fromPartial<I extends Exact<DeepPartial<RestoreCursorsRequest>, I>>(object: I): DecodedRestoreCursorsRequest {
     const message = createBaseRestoreCursorsRequest();
     message.group = object.group ?? "";
     message.cursors = object.cursors?.map((e) => RestoredCursor.fromPartial(e)) || [];
@@ -8440,11 +8608,20 @@ export const RestoreCursorsRequest: MessageFns<RestoreCursorsRequest> = {
   },
 };
 
-function createBaseRestoredCursor(): RestoredCursor {
-  return { log: "", logId: "", cursor: 0n, metadata: "" };
+function createBaseRestoredCursor(): DecodedRestoredCursor {
+  return {
+    log: "",
+    logId: "",
+    cursor: 0n,
+    metadata: "",
+    progress: undefined,
+    takesReplays: undefined,
+    isRepeating: undefined,
+    replays: [],
+  };
 }
 
-export const RestoredCursor: MessageFns<RestoredCursor> = {
+export const RestoredCursor: MessageFns<RestoredCursor, DecodedRestoredCursor> = {
   encode(message: RestoredCursor, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.log !== "") {
       writer.uint32(82).string(message.log);
@@ -8461,10 +8638,22 @@ export const RestoredCursor: MessageFns<RestoredCursor> = {
     if (message.metadata !== "") {
       writer.uint32(106).string(message.metadata);
     }
+    if (message.progress !== undefined) {
+      LogProgress.encode(message.progress, writer.uint32(114).fork()).join();
+    }
+    if (message.takesReplays !== undefined) {
+      writer.uint32(120).bool(message.takesReplays);
+    }
+    if (message.isRepeating !== undefined) {
+      writer.uint32(128).bool(message.isRepeating);
+    }
+    for (const v of (message.replays ?? [])) {
+      RestoredReplay.encode(v!, writer.uint32(138).fork()).join();
+    }
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): RestoredCursor {
+  decode(input: BinaryReader | Uint8Array, length?: number): DecodedRestoredCursor {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -8509,6 +8698,38 @@ export const RestoredCursor: MessageFns<RestoredCursor> = {
             message.metadata = reader.string();
             continue;
           }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.progress = LogProgress.decode(reader, reader.uint32());
+            continue;
+          }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.takesReplays = reader.bool();
+            continue;
+          }
+          case 16: {
+            if (tag !== 128) {
+              break;
+            }
+
+            message.isRepeating = reader.bool();
+            continue;
+          }
+          case 17: {
+            if (tag !== 138) {
+              break;
+            }
+
+            message.replays.push(RestoredReplay.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -8521,15 +8742,118 @@ export const RestoredCursor: MessageFns<RestoredCursor> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<RestoredCursor>, I>>(base?: I): RestoredCursor {
+  create<I extends Exact<DeepPartial<RestoredCursor>, I>>(base?: I): DecodedRestoredCursor {
     return RestoredCursor.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<RestoredCursor>, I>>(object: I): RestoredCursor {
+  fromPartial<I extends Exact<DeepPartial<RestoredCursor>, I>>(object: I): DecodedRestoredCursor {
     const message = createBaseRestoredCursor();
     message.log = object.log ?? "";
     message.logId = object.logId ?? "";
     message.cursor = (object.cursor !== undefined && object.cursor !== null) ? BigInt(object.cursor) : 0n;
     message.metadata = object.metadata ?? "";
+    message.progress = (object.progress !== undefined && object.progress !== null)
+      ? LogProgress.fromPartial(object.progress)
+      : undefined;
+    message.takesReplays = object.takesReplays ?? undefined;
+    message.isRepeating = object.isRepeating ?? undefined;
+    message.replays = object.replays?.map((e) => RestoredReplay.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseRestoredReplay(): RestoredReplay {
+  return { lettersId: "", cursor: undefined, endOffset: 0n, superseded: [] };
+}
+
+export const RestoredReplay: MessageFns<RestoredReplay> = {
+  encode(message: RestoredReplay, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.lettersId !== "") {
+      writer.uint32(82).string(message.lettersId);
+    }
+    if (message.cursor !== undefined) {
+      if (BigInt.asUintN(64, message.cursor) !== message.cursor) {
+        throw new globalThis.Error("value provided for field message.cursor of type uint64 too large");
+      }
+      writer.uint32(88).uint64(message.cursor);
+    }
+    if (message.endOffset !== 0n) {
+      if (BigInt.asUintN(64, message.endOffset) !== message.endOffset) {
+        throw new globalThis.Error("value provided for field message.endOffset of type uint64 too large");
+      }
+      writer.uint32(96).uint64(message.endOffset);
+    }
+    for (const v of message.superseded) {
+      LetterRange.encode(v!, writer.uint32(106).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RestoredReplay {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRestoredReplay();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.lettersId = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.cursor = reader.uint64() as bigint;
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.endOffset = reader.uint64() as bigint;
+            continue;
+          }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.superseded.push(LetterRange.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<RestoredReplay>, I>>(base?: I): RestoredReplay {
+    return RestoredReplay.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<RestoredReplay>, I>>(object: I): RestoredReplay {
+    const message = createBaseRestoredReplay();
+    message.lettersId = object.lettersId ?? "";
+    message.cursor = (object.cursor !== undefined && object.cursor !== null) ? BigInt(object.cursor) : undefined;
+    message.endOffset = (object.endOffset !== undefined && object.endOffset !== null) ? BigInt(object.endOffset) : 0n;
+    message.superseded = object.superseded?.map((e) => LetterRange.fromPartial(e)) || [];
     return message;
   },
 };

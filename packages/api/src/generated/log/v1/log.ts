@@ -358,7 +358,11 @@ export interface ReadResponse {
     | bigint
     | undefined;
   /** That transaction. Absent with `uncommitted`. */
-  blockedBy?: BlockingTransaction | undefined;
+  blockedBy?:
+    | BlockingTransaction
+    | undefined;
+  /** Transactions have written to the log recently. A backup notes that for its restore. */
+  hasTransactions?: boolean | undefined;
 }
 
 /**
@@ -1836,6 +1840,7 @@ function createBaseReadResponse(): ReadResponse {
     pauseMs: undefined,
     logEndOffset: undefined,
     blockedBy: undefined,
+    hasTransactions: undefined,
   };
 }
 
@@ -1885,6 +1890,9 @@ export const ReadResponse: MessageFns<ReadResponse> = {
     }
     if (message.blockedBy !== undefined) {
       BlockingTransaction.encode(message.blockedBy, writer.uint32(162).fork()).join();
+    }
+    if (message.hasTransactions !== undefined) {
+      writer.uint32(168).bool(message.hasTransactions);
     }
     return writer;
   },
@@ -1990,6 +1998,14 @@ export const ReadResponse: MessageFns<ReadResponse> = {
             message.blockedBy = BlockingTransaction.decode(reader, reader.uint32());
             continue;
           }
+          case 21: {
+            if (tag !== 168) {
+              break;
+            }
+
+            message.hasTransactions = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2028,6 +2044,7 @@ export const ReadResponse: MessageFns<ReadResponse> = {
     message.blockedBy = (object.blockedBy !== undefined && object.blockedBy !== null)
       ? BlockingTransaction.fromPartial(object.blockedBy)
       : undefined;
+    message.hasTransactions = object.hasTransactions ?? undefined;
     return message;
   },
 };

@@ -773,6 +773,11 @@ export interface BeginRestoreRequest {
   force?: boolean | undefined;
 }
 
+/** {@link BeginRestoreRequest} as it is received: with the fields that a sender may leave out. */
+export interface DecodedBeginRestoreRequest extends BeginRestoreRequest {
+  logs: DecodedLogInBackup[];
+}
+
 export interface LogInBackup {
   /**
    * Only its settings, type, time to live and expiry time count, and of a partition also its number
@@ -786,6 +791,13 @@ export interface LogInBackup {
   lastAppendTimeMs: bigint;
   /** Whether nothing can be appended to the log. */
   isClosed: boolean;
+  /** Its dead-letter logs, at most 10. Ignored below protocol number 18. */
+  deadLetters?: LogInBackup[] | undefined;
+}
+
+/** {@link LogInBackup} as it is received: with the fields that a sender may leave out. */
+export interface DecodedLogInBackup extends LogInBackup {
+  deadLetters: DecodedLogInBackup[];
 }
 
 export interface BeginRestoreResponse {
@@ -793,6 +805,21 @@ export interface BeginRestoreResponse {
   id: string;
   /** The new ids of `logs`, in their order. */
   logIds: string[];
+  /**
+   * The `dead_letters` of all logs, in their order. Fill them like the logs. Empty if they were
+   * ignored.
+   */
+  deadLetters?: HiddenLog[] | undefined;
+}
+
+/** {@link BeginRestoreResponse} as it is received: with the fields that a sender may leave out. */
+export interface DecodedBeginRestoreResponse extends BeginRestoreResponse {
+  deadLetters: HiddenLog[];
+}
+
+export interface HiddenLog {
+  log: string;
+  logId: string;
 }
 
 export interface RestoreRecordsRequest {
@@ -6507,7 +6534,7 @@ export const CreateTokenResponse: MessageFns<CreateTokenResponse, DecodedCreateT
   },
 };
 
-function createBaseBeginRestoreRequest(): BeginRestoreRequest {
+function createBaseBeginRestoreRequest(): DecodedBeginRestoreRequest {
   return {
     name: "",
     source: "",
@@ -6519,7 +6546,7 @@ function createBaseBeginRestoreRequest(): BeginRestoreRequest {
   };
 }
 
-export const BeginRestoreRequest: MessageFns<BeginRestoreRequest> = {
+export const BeginRestoreRequest: MessageFns<BeginRestoreRequest, DecodedBeginRestoreRequest> = {
   encode(message: BeginRestoreRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.name !== "") {
       writer.uint32(82).string(message.name);
@@ -6548,7 +6575,7 @@ export const BeginRestoreRequest: MessageFns<BeginRestoreRequest> = {
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): BeginRestoreRequest {
+  decode(input: BinaryReader | Uint8Array, length?: number): DecodedBeginRestoreRequest {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -6629,10 +6656,10 @@ export const BeginRestoreRequest: MessageFns<BeginRestoreRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<BeginRestoreRequest>, I>>(base?: I): BeginRestoreRequest {
+  create<I extends Exact<DeepPartial<BeginRestoreRequest>, I>>(base?: I): DecodedBeginRestoreRequest {
     return BeginRestoreRequest.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<BeginRestoreRequest>, I>>(object: I): BeginRestoreRequest {
+  fromPartial<I extends Exact<DeepPartial<BeginRestoreRequest>, I>>(object: I): DecodedBeginRestoreRequest {
     const message = createBaseBeginRestoreRequest();
     message.name = object.name ?? "";
     message.source = object.source ?? "";
@@ -6649,11 +6676,11 @@ export const BeginRestoreRequest: MessageFns<BeginRestoreRequest> = {
   },
 };
 
-function createBaseLogInBackup(): LogInBackup {
-  return { log: undefined, firstOffset: 0n, endOffset: 0n, lastAppendTimeMs: 0n, isClosed: false };
+function createBaseLogInBackup(): DecodedLogInBackup {
+  return { log: undefined, firstOffset: 0n, endOffset: 0n, lastAppendTimeMs: 0n, isClosed: false, deadLetters: [] };
 }
 
-export const LogInBackup: MessageFns<LogInBackup> = {
+export const LogInBackup: MessageFns<LogInBackup, DecodedLogInBackup> = {
   encode(message: LogInBackup, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.log !== undefined) {
       LogDescription.encode(message.log, writer.uint32(82).fork()).join();
@@ -6679,10 +6706,13 @@ export const LogInBackup: MessageFns<LogInBackup> = {
     if (message.isClosed !== false) {
       writer.uint32(112).bool(message.isClosed);
     }
+    for (const v of (message.deadLetters ?? [])) {
+      LogInBackup.encode(v!, writer.uint32(122).fork()).join();
+    }
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): LogInBackup {
+  decode(input: BinaryReader | Uint8Array, length?: number): DecodedLogInBackup {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -6735,6 +6765,14 @@ export const LogInBackup: MessageFns<LogInBackup> = {
             message.isClosed = reader.bool();
             continue;
           }
+          case 15: {
+            if (tag !== 122) {
+              break;
+            }
+
+            message.deadLetters.push(LogInBackup.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6747,10 +6785,10 @@ export const LogInBackup: MessageFns<LogInBackup> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<LogInBackup>, I>>(base?: I): LogInBackup {
+  create<I extends Exact<DeepPartial<LogInBackup>, I>>(base?: I): DecodedLogInBackup {
     return LogInBackup.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<LogInBackup>, I>>(object: I): LogInBackup {
+  fromPartial<I extends Exact<DeepPartial<LogInBackup>, I>>(object: I): DecodedLogInBackup {
     const message = createBaseLogInBackup();
     message.log = (object.log !== undefined && object.log !== null)
       ? LogDescription.fromPartial(object.log)
@@ -6763,15 +6801,16 @@ export const LogInBackup: MessageFns<LogInBackup> = {
       ? BigInt(object.lastAppendTimeMs)
       : 0n;
     message.isClosed = object.isClosed ?? false;
+    message.deadLetters = object.deadLetters?.map((e) => LogInBackup.fromPartial(e)) || [];
     return message;
   },
 };
 
-function createBaseBeginRestoreResponse(): BeginRestoreResponse {
-  return { id: "", logIds: [] };
+function createBaseBeginRestoreResponse(): DecodedBeginRestoreResponse {
+  return { id: "", logIds: [], deadLetters: [] };
 }
 
-export const BeginRestoreResponse: MessageFns<BeginRestoreResponse> = {
+export const BeginRestoreResponse: MessageFns<BeginRestoreResponse, DecodedBeginRestoreResponse> = {
   encode(message: BeginRestoreResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.id !== "") {
       writer.uint32(82).string(message.id);
@@ -6779,10 +6818,13 @@ export const BeginRestoreResponse: MessageFns<BeginRestoreResponse> = {
     for (const v of message.logIds) {
       writer.uint32(90).string(v!);
     }
+    for (const v of (message.deadLetters ?? [])) {
+      HiddenLog.encode(v!, writer.uint32(98).fork()).join();
+    }
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): BeginRestoreResponse {
+  decode(input: BinaryReader | Uint8Array, length?: number): DecodedBeginRestoreResponse {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -6811,6 +6853,14 @@ export const BeginRestoreResponse: MessageFns<BeginRestoreResponse> = {
             message.logIds.push(reader.string());
             continue;
           }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.deadLetters.push(HiddenLog.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6823,13 +6873,81 @@ export const BeginRestoreResponse: MessageFns<BeginRestoreResponse> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<BeginRestoreResponse>, I>>(base?: I): BeginRestoreResponse {
+  create<I extends Exact<DeepPartial<BeginRestoreResponse>, I>>(base?: I): DecodedBeginRestoreResponse {
     return BeginRestoreResponse.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<BeginRestoreResponse>, I>>(object: I): BeginRestoreResponse {
+  fromPartial<I extends Exact<DeepPartial<BeginRestoreResponse>, I>>(object: I): DecodedBeginRestoreResponse {
     const message = createBaseBeginRestoreResponse();
     message.id = object.id ?? "";
     message.logIds = object.logIds?.map((e) => e) || [];
+    message.deadLetters = object.deadLetters?.map((e) => HiddenLog.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseHiddenLog(): HiddenLog {
+  return { log: "", logId: "" };
+}
+
+export const HiddenLog: MessageFns<HiddenLog> = {
+  encode(message: HiddenLog, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.log !== "") {
+      writer.uint32(82).string(message.log);
+    }
+    if (message.logId !== "") {
+      writer.uint32(90).string(message.logId);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): HiddenLog {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseHiddenLog();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.log = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<HiddenLog>, I>>(base?: I): HiddenLog {
+    return HiddenLog.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<HiddenLog>, I>>(object: I): HiddenLog {
+    const message = createBaseHiddenLog();
+    message.log = object.log ?? "";
+    message.logId = object.logId ?? "";
     return message;
   },
 };
