@@ -239,11 +239,18 @@ async function expectPassed(node: ConnectedNode, log: string, names = Object.key
   expect(Object.fromEntries(await Promise.all(wanted.map(resultOf)))).toEqual(Object.fromEntries(expected));
 }
 
+async function lastOf({ client }: Parameters<typeof valuesOf>[0], log: string, last: number): Promise<string> {
+  let found = '';
+  for await (const { value } of client.log(log).read({ from: { last } })) found += value;
+  return found;
+}
+
 it('every reader passes the blanks of every kind of log', async () => {
   const archived = logOf('archived', { settings: { replicas: 1, retention: {}, archive: { afterMs: 1000 } } });
   const node = await restored(logOf('small'), compactedLog(), archived);
   await Promise.all(['default', 'small', 'compacted', 'archived'].map((log) => expectPassed(node, log)));
   expect((await typed(['log', 'info', 'archived'], node)).out).toMatch(/archived .*offsets 0 to 10/);
+  for (const log of ['default', 'small', 'compacted', 'archived']) expect(await lastOf(node, log, 2)).toBe('bc');
 });
 
 it('an HTTP reader continues inside a blank, and a fork or a trim cuts one', async () => {
@@ -260,6 +267,7 @@ it('an HTTP reader continues inside a blank, and a fork or a trim cuts one', asy
   expect(await pageAt('fork', '-1')).toEqual([200, 'ab', httpOffset(5)]);
   expect(await node.client.log('fork').append('d')).toMatchObject({ offset: 5 });
   expect(await valuesOf(node, 'fork')).toEqual(['a', 'b', 'd']);
+  expect([await lastOf(node, 'fork', 1), await lastOf(node, 'fork', 2)]).toEqual(['d', 'bd']);
 
   await node.client.logs.trim('source', { before: 6 });
   expect(await pageAt('source', '-1')).toEqual([200, 'c', httpOffset(end)]);

@@ -216,7 +216,7 @@ export class Session {
 
   /**
    * The offset and the append time of the first stored batch with records that a read would return
-   * without waiting. If the `last` records were all aborted, it is the newest batch before them.
+   * without waiting.
    */
   async findBatch(
     call: Call,
@@ -224,10 +224,8 @@ export class Session {
     { uncommitted }: TimeSearchOptions = {},
   ): Promise<TimedOffset | undefined> {
     const log = this.permissions.requireOffsets(call.log);
-    const options = { linearizable: true, uncommitted, scope: 'stored', maxBytes: 1 } as const;
-    return await findBatch(from, (each) =>
-      this.#with.reader.read({ ...call, log }, { ...options, from: each }, this.#caller),
-    );
+    const options = { from, linearizable: true, uncommitted, scope: 'stored', maxBytes: 1 } as const;
+    return await findBatch(this.#with.reader.read({ ...call, log }, options, this.#caller));
   }
 
   /**

@@ -81,6 +81,8 @@ export type {
   DataSlice as Batches,
   DataSlice,
 } from './read/data-slices.js';
+/** @internal */
+export { findLastRecords } from './read/last-records.js';
 export { lineageOf, parseLineage } from './read/lineage.js';
 export type { ReadFrom, ReadOptions } from './read/read.js';
 export { ReplicatedLog } from './replicated-log.js';

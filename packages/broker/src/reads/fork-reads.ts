@@ -13,7 +13,7 @@ import {
   stampBatch,
 } from '@commitlog/record';
 import { batchWithin } from '@commitlog/record/format';
-import type { ReadFrom } from '@commitlog/replicated-log';
+import { findLastRecords, type ReadFrom } from '@commitlog/replicated-log';
 import type { Call } from '../calls/call.js';
 import type { ReadOptions, Slice } from '../calls/read-types.js';
 import { archiveDamaged } from '../routing/errors.js';
@@ -61,11 +61,16 @@ export class ForkRead {
     const own = await this.#boundsOf(this.#log, isConfirmed);
     const { blockedBy, logEndOffset } = own;
     const stableEnd = blockedBy?.firstOffset ?? own.end;
-    if (firstOffsetOf(from, { start: 0, end: stableEnd }) >= fork.offset) return from;
+    const last = from !== 'start' && 'last' in from ? from.last : undefined;
+    const missing = last && (await this.#findLast(last, { start: own.start, end: stableEnd })).missing;
+    if (missing === 0) return from;
     // A fork whose own first records were trimmed begins after them, as other logs do.
     const parts = own.start > fork.offset ? [] : await this.#inheritedBy(fork, fork.offset);
     const whole = { start: parts[0]?.start ?? own.start, end: own.end };
-    const first = firstOffsetOf(from, { ...whole, end: stableEnd });
+    const first =
+      missing === undefined
+        ? firstOffsetOf(from, { ...whole, end: stableEnd })
+        : (await this.#findLast(missing, { start: whole.start, end: own.start })).offset;
     if (first >= fork.offset) return from;
     /** A read from a time has no offset until it finds a record. */
     let hasOffset = from === 'start' || !('time' in from);
@@ -100,6 +105,13 @@ export class ForkRead {
       }
     }
     return hasOffset ? { offset: fork.offset } : from;
+  }
+
+  /** Counts among the fork's own records, or those of its sources. */
+  #findLast(count: number, { start, end }: Bounds): ReturnType<typeof findLastRecords> {
+    const read = (offset: number): AsyncIterable<Slice> =>
+      this.#read(this.#log, { from: { offset }, scope: 'whole', linearizable: false });
+    return findLastRecords(count, { firstOffset: start, endOffset: () => end, read });
   }
 
   /** The records before `end` that the sources still have, in order and without a gap. */
@@ -155,8 +167,7 @@ export class ForkRead {
 
 /** @throws ApiError `OFFSET_OUT_OF_RANGE` */
 function firstOffsetOf(from: Exclude<ReadFrom, 'end'>, bounds: Bounds): number {
-  if (from === 'start' || 'time' in from) return bounds.start;
-  if ('last' in from) return Math.max(bounds.start, bounds.end - from.last);
+  if (from === 'start' || !('offset' in from)) return bounds.start;
   if (from.offset < bounds.start) throw offsetOutOfRange(from.offset, bounds);
   return from.offset;
 }

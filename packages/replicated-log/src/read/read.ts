@@ -6,8 +6,9 @@ import type { DataSlice, Unwanted } from './data-slices.js';
 /**
  * Where to begin: `start`: at the log's start. `end`: after its end. `offset`: at the record with
  * this offset, 0 to 2^53−1. `time`: at the first batch appended then or later, in ms since 1970 by
- * the leaders' clocks. `last`: at this many records before the end. In a compacted log, a read from
- * a removed record begins at the next one. Without `uncommitted`, the end is the stable end.
+ * the leaders' clocks. `last`: at this many readable records before the end. In a compacted log, a
+ * read from a removed record begins at the next one. Without `uncommitted`, the end is the stable
+ * end.
  */
 export type ReadFrom =
   | 'start'

@@ -12,6 +12,7 @@ import { ArchiveSource } from './archive-source.js';
 import type { DataSlice, Unwanted } from './data-slices.js';
 import { HistoryReader, offsetBeforeTime } from './history-reader.js';
 import { HistorySource } from './history-source.js';
+import { findLastRecords } from './last-records.js';
 import { LocalSource } from './local-source.js';
 import { type Beginning, endFor, placeOf, Read, type ReadOptions, type Source } from './read.js';
 import { ReadChecks } from './read-checks.js';
@@ -144,21 +145,34 @@ export class Reader {
     return this.#at(offset);
   }
 
-  /** Counts records, not the offsets of a compacted log. */
+  /** Counts records, not the offsets of aborted or compacted ones. */
   async #atLast(count: number, options: ReadOptions): Promise<Beginning> {
     requireInteger('last', count);
     const { state } = this.#with;
     for (;;) {
-      const { history, start, firstOffset } = state;
-      const end = endFor(options, state);
-      const offset = Math.max(firstOffset, end.nextOffset - count);
-      if (history === undefined || offset >= start.nextOffset) return this.#at(offset);
-      const missing = count - (end.nextOffset - start.nextOffset);
-      const found = await new HistoryReader(this.#with).offsetOfLast(history, missing).catch((error: unknown) => {
-        throw this.#checks.translated(error, offset);
+      const { firstOffset } = state;
+      const offset = await this.#offsetOfLast(count, options).catch((error: unknown) => {
+        // The search may no longer need the records that a trim has removed meanwhile.
+        if (state.firstOffset === firstOffset) throw this.#checks.translated(error, firstOffset);
       });
-      if (found !== undefined) return this.#at(found);
+      if (offset !== undefined) return this.#at(Math.max(state.firstOffset, offset));
     }
+  }
+
+  /** @returns `undefined` if a compaction has replaced the history meanwhile */
+  async #offsetOfLast(count: number, options: ReadOptions): Promise<number | undefined> {
+    const { state } = this.#with;
+    const { history, start, firstOffset } = state;
+    const { uncommitted, signal } = options;
+    const read = (offset: number): AsyncIterable<DataSlice> =>
+      this.batches({ from: { offset }, uncommitted, ...(signal && { signal }) });
+    // The bucket and the history are asked only if Raft's log has too few records.
+    const localOffset = Math.max(firstOffset, start.nextOffset);
+    const endOffset = (): number => endFor(options, state).nextOffset;
+    const { offset, missing } = await findLastRecords(count, { firstOffset: localOffset, endOffset, read });
+    if (missing === 0 || localOffset === firstOffset) return offset;
+    if (history !== undefined) return await new HistoryReader(this.#with).offsetOfLast(history, missing);
+    return (await findLastRecords(missing, { firstOffset, endOffset: () => localOffset, read })).offset;
   }
 
   /** @param offset from the log's start to its end */

@@ -65,6 +65,19 @@ describe.each([
     expect(await read({ from: { offset: 5 } })).toBe('6:a=4');
   });
 
+  test('counts the last records, and not the offsets of aborted ones', async () => {
+    const { a, plain, read } = await started();
+    await plain('p=1 p=2');
+    await a.run('abort', 'a=1 a=2');
+    await a.run('commit', 'a=3');
+    await a.run('abort', ...Array.from({ length: 20 }, (_, at) => `b=${at}`));
+    const all = ['0:p=1', '1:p=2', '4:a=3'];
+    for (const last of [0, 1, 2, 3, 4, 99]) {
+      expect(await read({ from: { last } })).toBe(all.slice(Math.max(0, 3 - last)).join(' '));
+    }
+    expect(await read({ from: { last: 1 }, uncommitted: true })).toBe('24:b=19');
+  });
+
   test.each<[string, ReadOptions, number]>([
     ['a linearizable read', { from: 'start', linearizable: true }, 3],
     ['the read of an offset after the stable end', { from: { offset: 2 }, tellsBeginning: true }, 3],
