@@ -8,8 +8,8 @@ export type CommitlogErrorCode =
    */
   | 'TOO_LARGE'
   /**
-   * The log does not end at the offset that a conditional append expected: see `expected` and
-   * `actual`.
+   * The log does not end at the offset that a conditional append expected: see `log`,
+   * `expected` and `actual`.
    */
   | 'OFFSET_MISMATCH'
   /** The log was closed, and accepts no more records: `end` is the offset after its last one. */
@@ -102,6 +102,7 @@ export interface CommitlogErrorValues {
   readonly outcome?: AppendOutcome | undefined;
   readonly retryable?: boolean | undefined;
   readonly offset?: number | undefined;
+  readonly log?: string | undefined;
   readonly expected?: number | undefined;
   readonly actual?: number | undefined;
   readonly start?: number | undefined;
@@ -124,6 +125,8 @@ export class CommitlogError extends Error {
   readonly retryable: boolean;
   /** The requested offset. For a read that failed, the offset at which to continue. */
   declare readonly offset?: number;
+  /** For `OFFSET_MISMATCH`: the name of the log, or of the partition. */
+  declare readonly log?: string;
   /** For `OFFSET_MISMATCH`: the offset that the append expected. */
   declare readonly expected?: number;
   /** For `OFFSET_MISMATCH`: the offset of the next record. */
@@ -147,8 +150,8 @@ export class CommitlogError extends Error {
     this.name = 'CommitlogError';
     this.code = code;
     this.retryable = values.retryable ?? false;
-    const { outcome, offset, expected, actual, start, end, partition, logWentBack, archive } = values;
-    const all = { outcome, offset, expected, actual, start, end, partition, logWentBack, archive };
+    const { outcome, offset, log, expected, actual, start, end, partition, logWentBack, archive } = values;
+    const all = { outcome, offset, log, expected, actual, start, end, partition, logWentBack, archive };
     // Set only existing values, so that a printed error shows no others.
     for (const [name, value] of Object.entries(all)) {
       if (value !== undefined) Object.defineProperty(this, name, { value, enumerable: true });

@@ -99,6 +99,7 @@ export function toCommitlogError(
   };
   return new CommitlogError(codes[cause.code] ?? 'INTERNAL', message, {
     offset: numberOf('offset'),
+    log: cause.code === 'OFFSET_MISMATCH' ? cause.metadata.log : undefined,
     expected: numberOf('expected'),
     actual: numberOf('actual'),
     start: numberOf('start'),

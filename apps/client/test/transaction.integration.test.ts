@@ -61,6 +61,22 @@ test('appends to several logs, and returns the place of each record', async () =
   expect(await valuesOf('audit')).toEqual(['{"cups":2}']);
 });
 
+test('leaves out a part without records', async () => {
+  await create('sparse');
+  const empty = { log: 'absent', records: [] };
+  expect(await client.transaction([empty])).toEqual([[]]);
+  expect(await client.transaction([empty, part('sparse', 'tea')])).toMatchObject([[], [{ offset: 0 }]]);
+});
+
+test('tables and reads with a cursor do not ignore a condition', async () => {
+  await client.logs.create('prices', { compact: true });
+  await using table = await client.table('prices');
+  const set = table.set(...(['tea', '2', { expectedOffset: 5 }] as unknown as [string, string]));
+  await expect(set).rejects.toMatchObject({ code: 'INVALID_ARGUMENT', outcome: 'not-applied' });
+  const reading = client.log('prices').read({ cursor: 'export', logId: 'another' });
+  await expect(reading[Symbol.asyncIterator]().next()).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+});
+
 test('commits nothing if a condition fails, and lets one of two rivals win', async () => {
   await create('left', 'right');
   for (const [left, right] of [
@@ -69,7 +85,9 @@ test('commits nothing if a condition fails, and lets one of two rivals win', asy
   ]) {
     const failed = client.transaction([part('left', 'no', left), part('right', 'no', right)]);
     await expect(failed).rejects.toMatchObject({ code: 'OFFSET_MISMATCH', outcome: 'not-applied', expected: 5 });
+    await expect(failed).rejects.toMatchObject({ log: left === 5 ? 'left' : 'right' });
   }
+  await expect(client.log('left').append('no', { expectedOffset: 5 })).rejects.toMatchObject({ log: 'left' });
   const rivals = await Promise.allSettled([
     client.transaction([part('left', 'one', 0), part('right', 'one', 0)]),
     client.transaction([part('right', 'two', 0), part('left', 'two', 0)]),
@@ -288,7 +306,7 @@ test('transact stops at a missing log, and keeps the cursor', async () => {
 test.each<[unknown, string, RegExp]>([
   [[], 'INVALID_ARGUMENT', /at least one \{ log, records \}/],
   [[null], 'INVALID_ARGUMENT', /part 0/],
-  [[{ log: 'default', records: [] }], 'INVALID_ARGUMENT', /at least one \{ value \}/],
+  [[{ log: 'default', records: [], expectedOffset: 0 }], 'INVALID_ARGUMENT', /expectedOffset: .* no records/],
   [[{ ...part('default', 'no'), expectedOfset: 1 }], 'INVALID_ARGUMENT', /got "expectedOfset"/],
   [[part('default', 'no'), part('default', 'no', 1)], 'INVALID_ARGUMENT', /only in the first part/],
   [[part('default', 'no'), part('defaul', 'no')], 'LOG_NOT_FOUND', /did you mean "default"/],

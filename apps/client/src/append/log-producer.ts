@@ -7,7 +7,6 @@ import { type OptionWarnings, optionsCheck } from '../public/options.js';
 import {
   type Appended,
   type AppendedBatch,
-  type AppendOptions,
   type NewRecord,
   type RecordOptions,
   recordOf,
@@ -159,7 +158,6 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
   #recordOf(call: string, value: T, options: RecordOptions | undefined): RecordInput {
     const { codec, clock, unknownOptions } = this.#with;
     requireRecordOptions(options);
-    requireUnconditional(options);
     unknownOptions?.check(call, options);
     return recordOf(codec, value, options, clock.wallMs());
   }
@@ -215,13 +213,6 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
     this.#with.sender.abandon(new CommitlogError('ABORTED', 'the producer was aborted', { cause: reason }));
     this.#with.onOver();
   }
-}
-
-/** Types do not catch the options of `log.append` here, because these are also record options. */
-function requireUnconditional(options: AppendOptions | undefined): void {
-  if (options?.expectedOffset === undefined) return;
-  const message = 'expectedOffset: a producer has no conditional appends, so use `log.append`';
-  throw invalidCall(message);
 }
 
 /** Programs without types may pass the options of `log.appendBatch`. */

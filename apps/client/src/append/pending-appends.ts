@@ -5,6 +5,8 @@ import type { BatchPosition, PendingAppend } from './pending-batch.js';
 import type { Unsent } from './unsent.js';
 
 export interface SenderSettings {
+  /** Its name, for errors. */
+  readonly log?: string;
   readonly deadlineMs: number;
   /** Additional time after `deadlineMs` that a sent batch waits for its acknowledgement, in ms. */
   readonly settleMs: number;

@@ -591,7 +591,9 @@ export class Sender {
   /** @param batch removed from the stream, but still in flight */
   #refusedBy(error: ApiError, batch: PendingBatch): void {
     if (error.code === 'OFFSET_MISMATCH') {
-      this.#mismatched(error, batch);
+      const { log } = this.#settings;
+      const metadata = { ...(log && { log }), ...error.metadata };
+      this.#mismatched(new ApiError(error.code, error.message, { metadata, cause: error.cause }), batch);
       return;
     }
     const isFirst = this.#phase !== 'draining';

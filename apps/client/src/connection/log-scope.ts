@@ -281,7 +281,7 @@ export class LogScope {
     const observer = senderObserver?.(log);
     const onPartitioning = (found: Partitioning): void => this.routers.learn(log, found);
     const sender = new Sender(
-      { deadlineMs, pendingBytesMax, ...how },
+      { log: this.init.log, deadlineMs, pendingBytesMax, ...how },
       { transport, clock, random, timeouts, defer, onPartitioning, ...(observer !== undefined && { observer }) },
     );
     transport.attach(sender);

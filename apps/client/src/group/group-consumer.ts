@@ -148,9 +148,9 @@ export class GroupConsumer<T> implements Consumer<T> {
   ): Promise<void> {
     const { codec } = this.#settings;
     const { clock } = this.#with.world;
-    this.#with.unknownOptions?.check('runBatches', options);
     let init: BatchProcessorInit<T>;
     const check = (): void => {
+      this.#with.unknownOptions?.check('runBatches', options);
       requireHandler(handler);
       init = { codec, handler: this.#observer.handler(handler), settings: batchSettingsOf(options, this.#settings) };
     };
@@ -168,6 +168,7 @@ export class GroupConsumer<T> implements Consumer<T> {
     const { codec, group } = this.#settings;
     const { world } = this.#with;
     const check = (): void => {
+      this.#with.unknownOptions?.check('transform', target);
       requireTarget(target, this.#settings);
       requireHandler(handler);
     };
@@ -182,7 +183,6 @@ export class GroupConsumer<T> implements Consumer<T> {
       onError: (error: CommitlogError) => this.#events.callFailed(error),
       warn: (error: CommitlogError) => this.#events.warn(error),
     };
-    this.#with.unknownOptions?.check('transform', target);
     const processorOf: ProcessorOf = (worker, attempts) => {
       const outputCodec = this.#with.outputCodecOf?.(target) ?? target.codec;
       const init = { codec, handler: this.#observer.transformer(handler), outputCodec };

@@ -174,6 +174,7 @@ export function encodedResults<T>(
 ): readonly EncodedPart[] {
   if (output === undefined || (Array.isArray(output) && output.length === 0)) return [];
   const parts = transactor!.encode(output, codec);
-  if (parts.every(({ expectedOffset }) => expectedOffset === undefined)) return parts;
+  if (parts.every(({ expectedOffset }) => expectedOffset === undefined))
+    return parts.filter(({ records }) => records.length > 0);
   throw invalid('expectedOffset: expected none, because the results of several records share a transaction');
 }

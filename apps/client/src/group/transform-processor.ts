@@ -4,9 +4,10 @@ import { isTombstone, type RecordInput, type RecordView } from '@commitlog/recor
 import type { Clock } from '@commitlog/runtime';
 import { areNearInTime, sizeOf } from '../append/batch-records.js';
 import { CommitlogError } from '../errors.js';
+import { invalid } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import type { HandlerContext, OutputRecord, TransformOutput } from '../public/handler.js';
-import { encodeRecord, type LogRecord, type Tombstone, tombstoneOf } from '../public/record.js';
+import { type AppendOptions, encodeRecord, type LogRecord, type Tombstone, tombstoneOf } from '../public/record.js';
 import { decode, wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
 import { Changes } from '../waiting/changes.js';
@@ -177,6 +178,9 @@ export class TransformProcessor<T, U> implements Processor {
       const found = inspect(output, { depth: 0, maxArrayLength: 10, breakLength: Number.POSITIVE_INFINITY });
       const message = `result of the handler: expected { value }, a list of them, or undefined, got ${found}`;
       throw new CommitlogError('INVALID_ARGUMENT', message);
+    }
+    if (records.some((record) => (record as AppendOptions).expectedOffset !== undefined)) {
+      throw invalid('expectedOffset: expected none, because the results of several records share a batch');
     }
     return records.map((record) =>
       copyOf(

@@ -11,6 +11,7 @@ import { CommitlogError } from '../errors.js';
 import { closed, invalidCall, namesPartitions, rejected, writesFailed } from '../failures.js';
 import { consumersOf } from '../group/consumers.js';
 import { GroupsClient } from '../group/groups-client.js';
+import { nameLost } from '../group/output-finder.js';
 import { requireGroupName, wireFrom } from '../group/settings.js';
 import { TransactionsClient } from '../group/transactions-client.js';
 import { named } from '../logs/log-messages.js';
@@ -230,7 +231,10 @@ export class LogHandle<T> implements Commitlog<T> {
       ...{ cursor, log: init.log, from: wireFrom(from), deadlineMs: init.deadlineMs, signal: options.signal },
       limit: options.limit,
       onSkipped,
-      read: (offset, logId, limit, onPassed) => this.#read({ ...options, from: { offset }, logId, limit }, onPassed),
+      read: (offset, logId, limit, onPassed) => {
+        if (options.logId !== undefined && options.logId !== logId) throw nameLost(options.logId);
+        return this.#read({ ...options, from: { offset }, logId, limit }, onPassed);
+      },
     });
   }
 

@@ -17,7 +17,10 @@ export interface PlannedChange {
 }
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */
-export function requireGrowth({ partitions, unordered = false }: LogChange): void {
+export function requireGrowth({ partitions, unordered = false, dryRun, ...others }: LogChange): void {
+  if (dryRun && Object.values(others).some((value) => value !== undefined)) {
+    throw invalid(`dryRun: expected only partitions with it, got ${inspect(others)}, which would be changed`);
+  }
   if (partitions !== undefined) requirePartitioning(partitions, {});
   if (typeof unordered !== 'boolean') throw invalid(`unordered: expected true or false, got ${inspect(unordered)}`);
 }

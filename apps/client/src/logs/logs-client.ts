@@ -137,9 +137,9 @@ export class LogsClient implements Logs {
   }
 
   async change(name: string, settings: Parameters<Logs['change']>[1]): Promise<LogDescription> {
-    this.#scope.components.unknownOptions?.check('logs.change', settings);
     const requestOf = (wanted: LogChange): logsV1.ChangeLogRequest => {
       requireSettings(wanted, "{ retention: { maxAge: '30d' } }");
+      this.#scope.components.unknownOptions?.check('logs.change', wanted);
       requireGrowth(wanted);
       const { compact } = wanted;
       const enablesCompaction = typeof compact === 'boolean' ? compact : compact?.enable;
@@ -196,7 +196,8 @@ export class LogsClient implements Logs {
     return await compactLogs(options, { scope: this.#scope, describe: () => this.describe(name) });
   }
 
-  async delete(name: string): Promise<DeletedLog> {
+  async delete(name: string, options?: unknown): Promise<DeletedLog> {
+    this.#scope.components.unknownOptions?.check('logs.delete', options);
     const remove: Call<DeletedLog, Found> = async (client, how, { kind, log: { forks }, revision }) => ({
       ...(await kind.delete(client, { log: name, unchangedSince: revision }, how)),
       ...(forks && { forks }),

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import { invalid, invalidCall } from '../failures.js';
 
-/** Warns of the options that a call ignores. */
+/** Warns of the options that a call ignores, and throws if one of them is a condition. */
 export interface OptionWarnings {
   check(call: string, options: unknown): void;
 }

@@ -12,7 +12,7 @@ export type TransactionPart<T> =
 interface LogPart<T> {
   /** Its name. It needs the permission `produce`. */
   readonly log: string;
-  /** At least one. In a partitioned log, each goes to the partition of its key. */
+  /** In a partitioned log, each goes to the partition of its key. `expectedOffset` needs one. */
   readonly records: readonly (NewRecord<T> | Tombstone)[];
   /**
    * The offset that the first record must get. Otherwise the transaction fails with

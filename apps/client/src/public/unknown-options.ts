@@ -1,4 +1,5 @@
 import { inspect } from 'node:util';
+import { invalidCall } from '../failures.js';
 import type { DeleteOptions, GetOptions, LookupOptions } from './commitlog.js';
 import type { BatchOptions, ConsumerCallbacks, ConsumerSettings, TransformTarget, WorkerSettings } from './consumer.js';
 import type { Groups, JobsOptions, ReplayOptions, ResetOptions } from './groups.js';
@@ -38,6 +39,9 @@ interface OptionsOf {
   readonly partitioned: PartitionedLogSettings;
   readonly table: TableOptions<unknown>;
   readonly 'table.changes': Parameters<Table<unknown>['changes']>[0];
+  readonly 'table.set': object;
+  readonly 'table.delete': object;
+  readonly 'logs.delete': object;
   readonly 'logs.create': NewLogSettings;
   readonly 'logs.change': LogChange;
   readonly 'logs.compact': CompactOptions;
@@ -137,6 +141,9 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
   },
   table: { codec: true, maxBytes: true, signal: true },
   'table.changes': { signal: true },
+  'table.set': {},
+  'table.delete': {},
+  'logs.delete': {},
   'logs.create': {
     replicas: true,
     retention: true,
@@ -181,7 +188,18 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
 
 const warningsMax = 100;
 
-/** Warns of options that a call ignores, once for each name. */
+/** A program sets these to keep a call from taking effect, so ignoring one is never safe. */
+const conditions = [
+  {
+    name: 'expectedOffset',
+    spellings: /^expected[-_]?offset$/i,
+    advice: 'use `log.append`, `log.appendBatch` or `log.delete`, or put it into a part of a transaction',
+  },
+  { name: 'logId', spellings: /^log[-_]?id$/i, advice: 'only `read` and `get` check it' },
+  { name: 'dryRun', spellings: /^dry[-_]?run$/i, advice: 'only `groups.reset` has a dry run' },
+] as const;
+
+/** Refuses the conditions that a call would ignore. Warns of other such options, once for each. */
 export class UnknownOptions {
   readonly #warn: (message: string) => void;
   readonly #reported = new Set<string>();
@@ -190,15 +208,22 @@ export class UnknownOptions {
     this.#warn = warn;
   }
 
-  /** Runs for every append, so it allocates nothing for known options. */
+  /**
+   * Runs for every append, so it allocates nothing for known options.
+   *
+   * @throws CommitlogError `INVALID_ARGUMENT`
+   */
   check(call: keyof OptionsOf, options: unknown): void {
-    if (typeof options !== 'object' || options === null || isRecordFor(call, options)) return;
+    if (typeof options !== 'object' || options === null) return;
+    const isRecord = isRecordFor(call, options);
     for (const name in options) {
       const value = (options as Record<string, unknown>)[name];
       // These are internal, so the warning does not offer them.
       if (value === undefined || name === 'withStubs' || name === 'withBlanks' || name === 'endsAtStableEnd') continue;
-      if (!Object.hasOwn(known[call], name)) this.#reportUnknown(call, name.slice(0, 64));
-      else if (hasNestedOptions(name)) this.check(name, value);
+      if (!Object.hasOwn(known[call], name)) {
+        requireNoCondition(call, name, options as Record<string, unknown>);
+        if (!isRecord) this.#reportUnknown(call, name.slice(0, 64));
+      } else if (hasNestedOptions(name)) this.check(name, value);
       else if (hasDurations(call)) this.#checkDuration(call, name, options as Record<string, unknown>);
     }
   }
@@ -220,11 +245,10 @@ export class UnknownOptions {
   }
 
   #reportUnknown(call: keyof OptionsOf, name: string): void {
-    this.#report(
-      call,
-      name,
-      () => `has no option ${inspect(name)}: expected one of ${Object.keys(known[call]).join(', ')}`,
-    );
+    this.#report(call, name, () => {
+      const names = Object.keys(known[call]).join(', ');
+      return `has no option ${inspect(name)}: expected ${names === '' ? 'none' : `one of ${names}`}`;
+    });
   }
 
   #report(call: keyof OptionsOf, name: string, problem: () => string): void {
@@ -232,6 +256,16 @@ export class UnknownOptions {
     if (this.#reported.has(key) || this.#reported.size === warningsMax) return;
     this.#reported.add(key);
     this.#warn(`${call} ${problem()}`);
+  }
+}
+
+/** @param key an option that the call does not know */
+function requireNoCondition(call: keyof OptionsOf, key: string, options: Record<string, unknown>): void {
+  for (const { name, spellings, advice } of conditions) {
+    // Programs pass the context of a handler for its signal. Its `logId` is that of the input.
+    if (!spellings.test(key) || options[key] === false || (key === 'logId' && 'attempt' in options)) continue;
+    if (!Object.hasOwn(known[call], name)) throw invalidCall(`${call} would ignore the option ${key}: ${advice}`);
+    if (options[name] === undefined) throw invalidCall(`unknown option "${key}": did you mean "${name}"?`);
   }
 }
 

@@ -113,9 +113,10 @@ export class LogTable<T> implements Table<T> {
     return this.entries();
   }
 
-  set(key: Uint8Array | string, value: T): Promise<void> {
+  set(key: Uint8Array | string, value: T, options?: unknown): Promise<void> {
     const { codec, maxBytes } = this.#settings;
     return this.#write(key, (bytes, nowMs) => {
+      this.#with.unknownOptions?.check('table.set', options);
       const record = recordOf(codec, value, { key: bytes }, nowMs);
       if (!(record.value instanceof Uint8Array)) {
         throw invalidCall(`value: expected bytes, or a codec such as json(), got ${inspect(value, { depth: 0 })}`);
@@ -128,8 +129,11 @@ export class LogTable<T> implements Table<T> {
     });
   }
 
-  delete(key: Uint8Array | string): Promise<void> {
-    return this.#write(key, (bytes, nowMs) => tombstoneOf({ key: bytes }, nowMs));
+  delete(key: Uint8Array | string, options?: unknown): Promise<void> {
+    return this.#write(key, (bytes, nowMs) => {
+      this.#with.unknownOptions?.check('table.delete', options);
+      return tombstoneOf({ key: bytes }, nowMs);
+    });
   }
 
   changes(options: { readonly signal?: AbortSignal | undefined } = {}): AsyncIterableIterator<TableChange<T>> {

@@ -56,7 +56,13 @@ function encodedPart(part: TransactionPart<unknown>, ofClient: Codec<unknown>, n
   if (typeof log !== 'string' || !isLogName(log)) throw invalidCall(logNameProblem(String(log)));
   if (expectedOffset !== undefined) requireWithin('expectedOffset', expectedOffset, 0, Number.MAX_SAFE_INTEGER);
   requireCodec(codec, 'encode');
-  const records = recordsOf(part.records, codec, nowMs);
+  const isEmpty = Array.isArray(part.records) && part.records.length === 0;
+  if (isEmpty && expectedOffset !== undefined) {
+    throw invalidCall(
+      'expectedOffset: expected none, because the part has no records. Add one, or remove the condition',
+    );
+  }
+  const records = isEmpty ? [] : recordsOf(part.records, codec, nowMs);
   requireValidKeys(records);
   return { log, expectedOffset, records: records.map(copyOfRecord) };
 }

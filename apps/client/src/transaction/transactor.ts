@@ -79,6 +79,7 @@ export class Transactor {
 
   /** @throws CommitlogError with an `outcome` */
   async run(parts: readonly EncodedPart[], options: CallOptions): Promise<Appended[][]> {
+    if (parts.every(({ records }) => records.length === 0)) return parts.map(() => []);
     const call: Call = { ...options, endMs: this.#nextEndMs, isInDoubt: false };
     const limit = options.input === undefined ? this.#running : this.#ofConsumers;
     try {
@@ -111,10 +112,14 @@ export class Transactor {
         return routed.placesAfter(await this.#send(this.#appendsOf(routed), call));
       } catch (error) {
         const refusal = error instanceof CommitlogError && !call.isInDoubt ? error.cause : undefined;
-        if (!(refusal instanceof ApiError) || clock.monotonicMs() >= call.endMs) throw error;
+        if (!(refusal instanceof ApiError)) throw error;
+        const hasMoved = refusal.metadata.problem === 'key-moved' && known.has(refusal.metadata.partitioned!);
+        if (!hasMoved && refusal.code !== 'UNKNOWN_PRODUCER' && refusal.code !== 'LOG_NOT_FOUND') throw error;
+        // The refusal may come from outdated routes, so it must not look final.
+        if (clock.monotonicMs() >= call.endMs) throw tooLate(this.#scope.init.deadlineMs, 'not-applied', error);
         if (refusal.code === 'UNKNOWN_PRODUCER' || (await this.#hasNewRoutes(refusal, parts, known))) continue;
+        if (!hasMoved) throw error;
         // The server that has described the log does not know of its growth yet.
-        if (refusal.metadata.problem !== 'key-moved' || !known.has(refusal.metadata.partitioned!)) throw error;
         await sleep(backoff.nextMs(), clock);
       }
     }
@@ -166,7 +171,8 @@ export class Transactor {
     const noteFailure = (error: unknown): never => {
       if (!(error instanceof ApiError)) throw error;
       isForgotten = error.code === 'UNKNOWN_PRODUCER';
-      const hadNoEffect = isForgotten || error.retry === 'yes' || isOfEarlierRelease(error);
+      // Other refusals prove nothing, because a proxy may have delivered the same call before.
+      const hadNoEffect = isForgotten || isOfEarlierRelease(error);
       call.isInDoubt = error.metadata.aborted === undefined && (call.isInDoubt || !hadNoEffect);
       // A full disk stays full until an operator acts.
       throw error.code === 'NO_SPACE' ? toCommitlogError(error, { retryable: true }) : error;
@@ -206,13 +212,14 @@ export class Transactor {
 }
 
 function withOutcome(error: CommitlogError, { isInDoubt }: Call): CommitlogError {
-  const { code, message, retryable, expected, actual, end, partition, cause } = error;
+  const { code, message, retryable, log, expected, actual, end, partition, cause } = error;
   const doubt = isInDoubt
     ? 'the transaction may be committed, because an attempt got no answer; the last one failed: '
     : '';
   return new CommitlogError(code, doubt + message, {
     outcome: isInDoubt ? 'unknown' : 'not-applied',
     retryable: retryable && !isInDoubt,
+    log,
     expected,
     actual,
     end,

@@ -12,6 +12,7 @@ const calls = {
   append: (log, options) => log.append(value, options),
   appendBatch: (log, options) => log.appendBatch([{ value }], options),
   delete: (log, options) => log.delete('a', options),
+  transaction: (log, options) => log.transaction([{ log: 'a', records: [{ value }] }], options),
   producer: (log, options) => log.producer(options),
   'producer.append': (log, options) => log.producer().append(value, options),
   read: (log, options) => log.read(options),
@@ -30,6 +31,7 @@ const calls = {
   'logs.change': (log, options) => log.logs.change('a', options),
   'logs.list': (log, options) => first(log.logs.list(options)),
   'logs.trim': (log, options) => log.logs.trim('a', { before: 0, ...(options as object) }),
+  'logs.delete': (log, options) => log.logs.delete(...(['a', options] as unknown as [string])),
   'logs.purge': (log, options) => log.logs.purge('a', { id: 'a', ...(options as object) }),
   'logs.undelete': (log, options) => log.logs.undelete('a', options),
   'logs.createToken': (log, options) => log.logs.createToken({ logs: 'a', allow: 'consume', ...(options as object) }),
@@ -64,6 +66,7 @@ test.each<[Call, object, string]>([
   ['logs.create', { content_type: 'application/json' }, 'contentType'],
   ['logs.create', { retention: { maxAge: '1d', max_bytes: 1 } }, 'maxBytes'],
   ['logs.change', { retention: { maxage: '30d' } }, 'maxAge'],
+  ['logs.change', { partitions: 4, dryrun: true }, 'dryRun'],
   ['logs.createToken', { TTL: '1s' }, 'ttl'],
 ])('%s refuses %j', async (name, options, meant) => {
   const message = expect.stringContaining(`did you mean "${meant}"?`);
@@ -72,12 +75,31 @@ test.each<[Call, object, string]>([
 
 test.each<[Call, object]>([
   ['append', { comment: 'a' }],
+  ['append', { log: 'in', logId: 'a', attempt: 1 }],
+  ['logs.trim', { dryRun: false }],
   ['groups.reset', { comment: 'a' }],
   ['groups.reset', { dryRun: true, 'dry-run': true }],
   ['groups.reset', { dryrun: undefined }],
 ])('%s accepts %o', async (name, options) => {
   const code = expect.stringMatching(/^(DEADLINE_EXCEEDED|UNAVAILABLE)$/);
   await expect(call(name, options)).rejects.toMatchObject({ code });
+});
+
+test.each<[Call, object]>([
+  ['transaction', { expectedOffset: 0 }],
+  ['transaction', { expected_offset: 0 }],
+  ['transform', { expectedOffset: 0 }],
+  ['transform', { logId: 'a' }],
+  ['append', { logId: 'a' }],
+  ['producer', { expectedOffset: 0 }],
+  ['producer.append', { value, expectedOffset: 0 }],
+  ['logs.trim', { dryRun: true }],
+  ['logs.trim', { logId: 'a' }],
+  ['logs.delete', { dryRun: true }],
+  ['logs.change', { dryRun: true, replicas: 3 }],
+])('%s refuses the condition in %j, which it would ignore', async (name, options) => {
+  const message = expect.stringMatching(/expected_?offset|logId|dryRun/i);
+  await expect(call(name, options)).rejects.toMatchObject({ code: 'INVALID_ARGUMENT', message });
 });
 
 test('a producer refuses a condition, which it would not check', async () => {

@@ -5,7 +5,7 @@ import type { LogScope } from '../../src/connection/log-scope.js';
 import { type ConsumerInput, transactorOf } from '../../src/transaction/transactor.js';
 
 /** A client whose server takes 5 s for a log in `slow`, and never answers for one in `silent`. */
-function rig({ slow = '', silent = '' } = {}) {
+function rig({ slow = '', silent = '', refusal = undefined as ApiError | undefined } = {}) {
   const clock = new SimulatedClock();
   let created = 0;
   let usedId = '';
@@ -14,6 +14,10 @@ function rig({ slow = '', silent = '' } = {}) {
     async appendAtomically({ transactionalId, appends }: groupsV1.AppendAtomicallyRequest, { timeoutMs = 0 }) {
       const has = (name: string): boolean => appends.some(({ log }) => log === name);
       usedId = transactionalId;
+      if (refusal !== undefined) {
+        clock.advanceTo(clock.monotonicMs() + timeoutMs);
+        throw refusal;
+      }
       if (has(slow)) clock.advanceTo(clock.monotonicMs() + 5000);
       if (!has(silent)) return { appended: appends.map(() => ({ baseOffset: 0n, term: 1n, appendTimeMs: 0n })) };
       await new Promise<void>((resolve) => clock.after(timeoutMs, resolve));
@@ -52,6 +56,21 @@ test('does not use an id that the cluster may have forgotten', async () => {
   const ids = [await idFor('a'), await idFor('a')];
   clock.advanceTo(clock.monotonicMs() + 3_000_000);
   expect([...ids, await idFor('a')]).toEqual(['id 1', 'id 1', 'id 2']);
+});
+
+test.each([
+  ['NO_LEADER', {}, 'unknown'],
+  ['NO_SPACE', {}, 'unknown'],
+  ['NO_LEADER', { aborted: 'true' }, 'not-applied'],
+] as const)('after %s with %o, the outcome is %s', async (code, metadata, outcome) => {
+  const { run } = rig({ refusal: new ApiError(code, 'refused', { metadata }) });
+  await expect(run(['a'])).rejects.toMatchObject({ outcome });
+});
+
+test('does not call a log missing if no time is left to ask for its partitions', async () => {
+  const metadata = { aborted: 'true', log: 'a', partitions: '2' };
+  const { run } = rig({ refusal: new ApiError('LOG_NOT_FOUND', 'it has partitions', { metadata }) });
+  await expect(run(['a'])).rejects.toMatchObject({ code: 'DEADLINE_EXCEEDED', outcome: 'not-applied' });
 });
 
 test('does not let a transaction wait for consumers, which have no deadline', async () => {

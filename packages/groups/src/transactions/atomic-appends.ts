@@ -87,11 +87,7 @@ export class AtomicAppends {
     // A refused attempt must still learn whether an earlier one, or a proxy's copy, has committed.
     const parts = found.status === 'fulfilled' ? found.value : [];
     const logs = parts.map(({ name, id }) => ({ name, id }));
-    const started = await coordinator.start({ ...request, logs }).catch((error: unknown) => {
-      // A later attempt, or a proxy's copy of this one, may still commit.
-      const isOvertaken = error instanceof TransactionError && error.code === 'fenced';
-      throw attempt <= 1 && !isOvertaken ? aborted(error) : toCallError(error);
-    });
+    const started = await coordinator.start({ ...request, logs }).catch(rethrow);
     if ('results' in started) return started.results;
     if (found.status === 'rejected') throw aborted(found.reason);
     const claim = { ...sender, producerId: started.producerId, epoch: started.epoch };

@@ -75,6 +75,12 @@ it.each([
   expect(await copyOfFirst(rig, refusal)).toMatchObject({ appended: [{ baseOffset: 7n }] });
 });
 
+it('does not call a first attempt aborted if the coordinator has not answered', async () => {
+  const rig = await withId();
+  vi.spyOn(rig.test.calls, 'start').mockRejectedValue(new ApiError('NO_LEADER', 'no quorum'));
+  expect(await copyOfFirst(rig, undefined)).toEqual({ code: 'NO_LEADER', metadata: {} });
+});
+
 it('tells a refused attempt its cause if the id has no unfinished transaction', async () => {
   const answer = await copyOfFirst(await withId(), new ApiError('LOG_NOT_FOUND', 'deleted'));
   expect(answer).toEqual({ code: 'LOG_NOT_FOUND', metadata: { aborted: 'true' } });
