@@ -87,6 +87,11 @@ export function isFinal({ code }: CommitlogError): boolean {
   return finalCodes.has(code);
 }
 
+/** Whether an append had no effect, because its records are invalid or too large. */
+export function refusesRecords({ code, outcome }: CommitlogError): boolean {
+  return outcome === 'not-applied' && (code === 'INVALID_ARGUMENT' || code === 'TOO_LARGE');
+}
+
 /** Converts an error of a server. */
 export function toCommitlogError(
   cause: ApiError,

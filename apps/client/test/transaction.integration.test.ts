@@ -294,11 +294,26 @@ test('transact commits results whose times are too far apart for one batch', asy
   await consumer.close();
 });
 
-test('transact stops at a missing log, and keeps the cursor', async () => {
+test('transact makes a dead letter of each record whose results are refused', async () => {
+  await fill('picky', 'tea', 'keyless', 'milk', 'missing', 'large', 'sugar');
+  await client.logs.change('picky-b', { compact: true });
+  const consumer = client.consumer({ group: 'picky', logs: 'picky-in', on: { deadLetter() {} } });
+  const running = consumer.transact(({ value }) => [
+    part('picky-a', value === 'large' ? value.repeat(2_000_000) : value),
+    { log: value === 'missing' ? value : 'picky-b', records: [{ value, ...(value !== 'keyless' && { key: value }) }] },
+    { log: 'unused', records: [] },
+  ]);
+  await Promise.race([running, vi.waitFor(() => expect(consumer.logs).toMatchObject([{ cursor: 6 }]), patience)]);
+  for (const log of ['picky-a', 'picky-b']) expect(await valuesOf(log)).toEqual(['tea', 'milk', 'sugar']);
+  expect(await valuesOf('picky-in.dead')).toEqual(['keyless', 'missing', 'large']);
+  await consumer.close();
+});
+
+test('without dead letters, transact stops at a refused result, and keeps the cursor', async () => {
   await fill('stop', 'tea');
-  await client.logs.delete('stop-b');
-  const { running } = copying('stop');
-  await expect(running).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+  const consumer = client.consumer({ group: 'stop', logs: 'stop-in', deadLetterLog: false });
+  const running = consumer.transact(({ value }) => [part('stop-a', value), part('missing', value)]);
+  await expect(running).rejects.toMatchObject({ code: 'LOG_NOT_FOUND', offset: 0 });
   expect((await client.groups.describe('stop')).logs).toMatchObject([{ cursor: 0 }]);
   expect(await valuesOf('stop-a')).toEqual([]);
 });

@@ -1,6 +1,15 @@
 import { ApiError, growthIn, hasMoved } from '@commitlog/api/client';
-import { isTombstone, type RecordView, records } from '@commitlog/record';
+import {
+  batchBytesMaxLargest,
+  encodeBatch,
+  isTombstone,
+  type RecordInput,
+  type RecordView,
+  records,
+} from '@commitlog/record';
 import { isUnmarkedJsonRefusal } from '../earlier-releases.js';
+import type { CommitlogError } from '../errors.js';
+import { invalidCall, unencodable } from '../failures.js';
 import type { PendingAppend, PendingBatch } from './pending-batch.js';
 
 /** Says what is wrong with a record. `undefined` if the log takes it. */
@@ -24,6 +33,27 @@ export function invalidAppendsOf(batch: PendingBatch): Map<PendingAppend, ApiErr
     if (invalid.size > 0) return invalid;
   }
   return new Map();
+}
+
+/** What a log demands of its records. */
+export interface RecordRules {
+  readonly needsKey?: boolean;
+  readonly needsJson?: boolean;
+}
+
+/** Finds out before an append whether a record is invalid, or breaks a rule of its log. */
+export function expectedRefusalOf(record: RecordInput, log: string, rules: RecordRules): CommitlogError | undefined {
+  let view: RecordView;
+  try {
+    [view] = [...records(encodeBatch([record], { batchBytesMax: batchBytesMaxLargest }))] as [RecordView];
+  } catch (error) {
+    return unencodable(error, [record]);
+  }
+  if (rules.needsKey && view.key === undefined) {
+    return invalidCall(`log "${log}" takes only records with a key, because it is compacted: found one without`);
+  }
+  const problem = rules.needsJson && !isTombstone(view) ? jsonProblemOf(view) : undefined;
+  return problem && invalidCall(`log "${log}" takes only JSON: ${problem.message}`, problem);
 }
 
 /** The appends of a finished batch that have caused an error of `keyMoved`. */

@@ -1,6 +1,6 @@
 import { ApiError, type groupsV1 } from '@commitlog/api/client';
 import type { RecordInput, RecordView } from '@commitlog/record';
-import type { Clock, Random } from '@commitlog/runtime';
+import { type Clock, isJson, type Random } from '@commitlog/runtime';
 import type { LogScope } from '../connection/log-scope.js';
 import { groupsMissing, isOfEarlierRelease } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
@@ -116,15 +116,17 @@ export class ConnectedWorld implements GroupWorld {
     // By id, because a new log with this name may divide keys in another way.
     const logs = found.logs.map((each) => ({ log: each.log, logId: each.id }));
     const { hash, earlierCounts } = found.partitioning;
+    const { compaction, contentType = '' } = found.logs[0]!;
+    const rules = { needsKey: compaction !== undefined, needsJson: isJson(contentType) };
     // A log that has grown cannot become compacted.
-    if (earlierCounts !== undefined) return { hash, earlierCounts, logs };
+    if (earlierCounts !== undefined) return { hash, rules, earlierCounts, logs };
     const strays = new StrayDeletions(name, found, this.#scope);
     const findStray = async (key: Uint8Array, home: number): Promise<readonly number[]> => {
       const { found: partitions, warning } = await strays.find(key, home);
       if (warning !== undefined) this.#scope.components.warn?.(warning);
       return partitions;
     };
-    return { hash, logs, findStray };
+    return { hash, rules, logs, findStray };
   }
 
   async get(log: string, offset: number, id?: string): Promise<Pick<RecordView, 'headers'>> {

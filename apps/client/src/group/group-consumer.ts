@@ -44,6 +44,7 @@ import {
   requireUnread,
 } from './settings.js';
 import { StepWriter } from './step-writer.js';
+import type { StepsComponents } from './steps.js';
 import type { GroupSyncs } from './syncs.js';
 import { encodedResults, TransactProcessor } from './transact-processor.js';
 import { TransformProcessor } from './transform-processor.js';
@@ -187,7 +188,7 @@ export class GroupConsumer<T> implements Consumer<T> {
       const outputCodec = this.#with.outputCodecOf?.(target) ?? target.codec;
       const init = { codec, handler: this.#observer.transformer(handler), outputCodec };
       const output = new StepWriter({ group, to: target.to }, worker, components);
-      return new TransformProcessor(init, worker, { attempts, output, clock: world.clock, fail: this.#fail });
+      return new TransformProcessor(init, worker, { ...this.#forSteps(attempts), output });
     };
     // The target is not checked yet.
     return this.#start('transform', check, processorOf, target?.to);
@@ -205,7 +206,7 @@ export class GroupConsumer<T> implements Consumer<T> {
     const init = { group, memberId: this.memberId, codec, handler: encoding };
     const onError = (error: CommitlogError): void => this.#events.callFailed(error);
     const processorOf: ProcessorOf = (worker, attempts) =>
-      new TransactProcessor(init, worker, { attempts, world, onError, fail: this.#fail });
+      new TransactProcessor(init, worker, { ...this.#forSteps(attempts), world, onError });
     return this.#start('transact', () => requireHandler(handler), processorOf);
   }
 
@@ -286,6 +287,11 @@ export class GroupConsumer<T> implements Consumer<T> {
    * @param how the name of the method, for messages
    * @param check throws if its arguments are invalid
    */
+  #forSteps(attempts: Attempts): StepsComponents {
+    const onOutage = (log: string, failures: number): void => this.#events.outage(log, failures);
+    return { attempts, clock: this.#with.world.clock, onOutage, fail: this.#fail };
+  }
+
   #start(how: string, check: () => void, processorOf: ProcessorOf, outputLog?: string): Promise<void> {
     const ended = this.#observer.detached(() => this.#runUntilClosed(how, check, processorOf, outputLog));
     return reportUnawaited(ended, (error) => this.#events.warn(error as CommitlogError));

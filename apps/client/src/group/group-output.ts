@@ -12,6 +12,7 @@ import {
   sourceHeaderOf,
 } from '@commitlog/record';
 import { CommitlogError } from '../errors.js';
+import { refusesRecords } from '../failures.js';
 import type { LogWorker } from './log-worker.js';
 import { callOutput, type OutputCall, type OutputComponents } from './output-calls.js';
 import type { GroupProducer } from './world.js';
@@ -26,9 +27,10 @@ export interface GroupOutputInit {
 
 /**
  * `lost`: the input log was lost, and its next owner writes its own results. `key moved`: the
- * output has grown, and this partition will never have the batch.
+ * output has grown, and this partition will never have the batch. An error: the log has refused the
+ * records themselves.
  */
-type WriteOutcome = 'written' | 'lost' | 'key moved';
+type WriteOutcome = 'written' | 'lost' | 'key moved' | CommitlogError;
 
 /** An append of a batch, whose outcome may be unknown. */
 interface Attempt {
@@ -86,10 +88,13 @@ export class GroupOutput {
    *
    * @param nextOffset the next input offset to process
    */
-  write(records: readonly RecordInput[], nextOffset: number, step?: ResultStep): Promise<WriteOutcome> {
+  async write(records: readonly RecordInput[], nextOffset: number, step?: ResultStep): Promise<WriteOutcome> {
     const { logId, epoch, group } = this.#input;
+    const before = this.#source;
     this.#source = sourceHeaderOf(logId, nextOffset, epoch, { group, log: this.#init.log }, step);
-    return this.#append(records, nextOffset, step);
+    const outcome = await this.#append(records, nextOffset, step);
+    if (outcome !== 'written') this.#source = before;
+    return outcome;
   }
 
   /**
@@ -123,10 +128,12 @@ export class GroupOutput {
         this.#lastOffset = await this.#producer!.append(batch);
         return 'written';
       } catch (error) {
+        const hasMoved = growthIn((error as Error).cause) !== undefined;
+        const isRefused = !hasMoved && nextOffset !== undefined && refusesRecords(error as CommitlogError);
         // Without a step, the program has chosen this partition as its output.
-        if (step === undefined || growthIn((error as Error).cause) === undefined) throw error;
+        if (!isRefused && (step === undefined || !hasMoved)) throw error;
         this.close();
-        return 'key moved';
+        return isRefused ? (error as CommitlogError) : 'key moved';
       }
     });
     return outcome ?? 'lost';

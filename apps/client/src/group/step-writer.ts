@@ -2,12 +2,14 @@ import { inspect } from 'node:util';
 import { partitioningOf } from '@commitlog/api/client';
 import { type RecordInput, replayGroupOf } from '@commitlog/record';
 import { hasInvalidKey, isDeletion } from '../append/batch-records.js';
+import { expectedRefusalOf } from '../append/record-refusal.js';
 import { CommitlogError } from '../errors.js';
 import { GroupOutput } from './group-output.js';
 import type { LogWorker } from './log-worker.js';
 import { callOutput, type OutputComponents } from './output-calls.js';
 import type { OutputFinder, WantedCount } from './output-finder.js';
 import { checksumOf, type HandledRange, type InputRange, StepHistory } from './step-history.js';
+import type { StepOutcome } from './steps.js';
 import type { OutputLogs } from './world.js';
 import { keylessPartitionOf, type Result, type Route, sharesOf } from './written-results.js';
 
@@ -24,7 +26,7 @@ export interface StepWriterComponents extends OutputComponents {
 }
 
 /** The results of consecutive input records, none of which became a dead letter. */
-export interface Step extends HandledRange {
+interface Step extends HandledRange {
   readonly results: readonly Result[];
 }
 
@@ -71,22 +73,27 @@ export class StepWriter {
     return this.#history.doneOffset;
   }
 
-  /** @returns false if the log was lost, or the consumer must stop */
-  async write(step: Step): Promise<boolean> {
-    if (!this.#checkKeys(step)) return false;
+  /** After a refusal, other partitions may have their results. Later steps leave those out. */
+  async write(step: Step): Promise<StepOutcome> {
+    const refusal = this.#refusalOf(step);
+    if (refusal !== undefined) return refusal;
     const routes = this.#routesOf(step.results);
-    if (!(await this.#takeOver(partitionsOf(routes)))) return false;
+    if (!(await this.#takeOver(partitionsOf(routes)))) return 'unfinished';
     const history = this.#history;
     const isBehind = !this.#isSurveyed && history.reaches(Number(this.#worker.assigned.cursor));
-    if (isBehind && !(await this.#survey())) return false;
+    if (isBehind && !(await this.#survey())) return 'unfinished';
     const omitted = history.correctCount(step.nextOffset, step.results);
     const changed = history.compare(step, routes);
     if (changed !== undefined) {
       this.#with.fail(this.#keysChanged(changed));
-      return false;
+      return 'unfinished';
     }
     this.warnOfMissing();
-    return await this.#append(step, routes, omitted);
+    const outcome = await this.#append(step, routes, omitted);
+    if (typeof outcome === 'string' || omitted.length === 0) return outcome;
+    // A part of this step would not have the results of the earlier ones.
+    this.#with.fail(outcome);
+    return 'unfinished';
   }
 
   /**
@@ -94,11 +101,11 @@ export class StepWriter {
    *
    * @param omitted results of earlier steps, which go first
    */
-  async #append(step: Step, routes: readonly Route[], omitted: readonly Result[]): Promise<boolean> {
+  async #append(step: Step, routes: readonly Route[], omitted: readonly Result[]): Promise<StepOutcome> {
     const history = this.#history;
     const unwritten = [...this.#routesOf(omitted), ...routes].filter((route) => !history.has(route));
     const batches = batchesOf(unwritten);
-    if (!(await this.#takeOver([...batches.keys()])) || !(await this.#deleteStrays(unwritten))) return false;
+    if (!(await this.#takeOver([...batches.keys()])) || !(await this.#deleteStrays(unwritten))) return 'unfinished';
     const { firstOffset, nextOffset } = step;
     const { logs, hash, earlierCounts } = this.#target;
     const count = logs.length;
@@ -108,12 +115,15 @@ export class StepWriter {
       return this.#outputs.get(at)!.write(records, nextOffset, shared && { ...shared, ...grown });
     });
     const outcomes = await Promise.all(writes);
-    if (outcomes.includes('lost')) return false;
-    if (!outcomes.includes('key moved')) return true;
+    if (outcomes.includes('lost')) return 'unfinished';
+    const refusal = outcomes.find((outcome) => typeof outcome !== 'string');
+    if (refusal === undefined && !outcomes.includes('key moved')) return 'written';
     for (const [at, partition] of [...batches.keys()].entries()) {
       if (outcomes[at] === 'written') history.written.add({ partition, count, nextOffset });
     }
-    return (await this.#findTarget(count + 1)) && (await this.#append(step, this.#routesOf(step.results), omitted));
+    if (refusal !== undefined) return refusal;
+    if (!(await this.#findTarget(count + 1))) return 'unfinished';
+    return await this.#append(step, this.#routesOf(step.results), omitted);
   }
 
   /** The input has no records in this range. */
@@ -144,6 +154,13 @@ export class StepWriter {
     const offset = this.#worker.originOf(inputOffset);
     if (this.#history.mayHave(inputOffset)) this.#warnOfLetter(offset);
     else if (!this.#isSurveyed && this.#letters.size < lettersMax) this.#letters.set(inputOffset, offset);
+  }
+
+  /** A record has become a dead letter, because the output has refused some of these results. */
+  refused(results: readonly Result[]): void {
+    this.warnOfMissing();
+    const written = results.find((result) => !hasInvalidKey(result.record) && this.#history.has(result));
+    if (written !== undefined) this.#warnOfLetter(this.#worker.originOf(written.offset));
   }
 
   #warnOfLetter(offset: number): void {
@@ -184,14 +201,22 @@ export class StepWriter {
     written.keylessPartition = keylessPartitionOf(this.#worker.assigned.log, written.partitioning);
   }
 
-  /** @returns false if the consumer must stop */
-  #checkKeys({ results }: Step): boolean {
-    const invalid = this.#target.hash && results.find(({ record }) => hasInvalidKey(record));
-    if (invalid === undefined) return true;
-    const offset = this.#worker.originOf(invalid.offset);
-    const message = `result for offset ${offset} of ${this.#worker.assigned.log}: expected text or bytes as the key, which selects a partition of ${this.#init.to}, got ${inspect(invalid.record.key)}. Convert the key, or leave it out`;
-    this.#with.fail(new CommitlogError('INVALID_ARGUMENT', message, { offset }));
-    return false;
+  /**
+   * Finds the results that must not reach the partitions: one without a valid key, and one that its
+   * partition would refuse while another takes a result of the same record.
+   */
+  #refusalOf({ results }: Step): CommitlogError | undefined {
+    if (this.#target.hash === undefined) return undefined;
+    for (const [at, { offset, record }] of results.entries()) {
+      if (hasInvalidKey(record)) {
+        const message = `expected text or bytes as the key, which selects a partition of ${this.#init.to}, got ${inspect(record.key)}. Convert the key, or leave it out`;
+        return new CommitlogError('INVALID_ARGUMENT', message);
+      }
+      const isAlone = results[at - 1]?.offset !== offset && results[at + 1]?.offset !== offset;
+      const refusal = isAlone ? undefined : expectedRefusalOf(record, this.#init.to, this.#target.rules ?? {});
+      if (refusal !== undefined) return refusal;
+    }
+    return undefined;
   }
 
   #routesOf(results: readonly Result[]): readonly Route[] {

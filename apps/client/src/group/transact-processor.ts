@@ -1,8 +1,7 @@
-import type { RecordView } from '@commitlog/record';
+import type { WaitReason } from '@commitlog/api/client';
 import { Backoff, sleep } from '@commitlog/runtime';
-import { areNearInTime, sizeOf } from '../append/batch-records.js';
 import { CommitlogError } from '../errors.js';
-import { invalid, isFinal } from '../failures.js';
+import { invalid, isFinal, refusesRecords } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import type { HandlerContext } from '../public/handler.js';
 import type { LogRecord } from '../public/record.js';
@@ -10,11 +9,9 @@ import type { TransactOutput } from '../public/transactions.js';
 import { decode, wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
 import type { EncodedPart } from '../transaction/routed-parts.js';
-import { Changes } from '../waiting/changes.js';
-import type { Attempts } from './attempts.js';
 import type { LogWorker } from './log-worker.js';
 import type { Processor } from './processor.js';
-import { type RecordHandler, recordAttemptOf, untilFinished } from './record-attempt.js';
+import { type Step, type StepOutcome, type StepOutput, Steps, type StepsComponents } from './steps.js';
 import type { GroupWorld } from './world.js';
 
 export interface TransactProcessorInit<T> {
@@ -24,21 +21,9 @@ export interface TransactProcessorInit<T> {
   readonly handler: (record: LogRecord<T>, context: HandlerContext) => Promise<readonly EncodedPart[]>;
 }
 
-export interface TransactProcessorComponents {
-  readonly attempts: Attempts;
-  readonly world: Pick<GroupWorld, 'clock' | 'random' | 'transactor'>;
+export interface TransactProcessorComponents extends StepsComponents {
+  readonly world: Pick<GroupWorld, 'random' | 'transactor'>;
   readonly onError: (error: CommitlogError) => void;
-  /** Stops the consumer. */
-  readonly fail: (error: CommitlogError) => void;
-}
-
-/** The results of consecutive records, which share a transaction. */
-interface Step {
-  readonly parts: EncodedPart[];
-  records: number;
-  bytes: number;
-  /** The next input offset to process. */
-  nextOffset: number;
 }
 
 /**
@@ -48,94 +33,64 @@ interface Step {
 const stepMax = { records: 400, bytes: 512 * 1024 } as const;
 
 /**
- * Commits the results of a handler together with the cursor. While one transaction runs, the next
- * collects results. The coordinator checks that this member still owns the log, so a successor
- * begins exactly after the last commit.
+ * Commits the results of a handler together with the cursor, one transaction for each step. The
+ * coordinator checks that this member still owns the log, so a successor begins exactly after the
+ * last commit.
  */
 export class TransactProcessor<T> implements Processor {
   readonly #init: TransactProcessorInit<T>;
   readonly #worker: LogWorker;
   readonly #with: TransactProcessorComponents;
-  readonly #changes = new Changes();
-  #next: Step | undefined;
-  #isCommitting = false;
-  /** Whether a step was given up, so that no later one may move the cursor. */
-  #isOver = false;
+  readonly #steps: Steps<EncodedPart>;
 
   constructor(init: TransactProcessorInit<T>, worker: LogWorker, components: TransactProcessorComponents) {
     this.#init = init;
     this.#worker = worker;
     this.#with = components;
+    const output: StepOutput<EncodedPart> = {
+      stepMax,
+      recordsOf: (parts) => parts.flatMap(({ records }) => records),
+      write: (step) => this.#commit(step),
+    };
+    this.#steps = new Steps(output, worker, components);
   }
 
   async process(batch: StoredBatch): Promise<void> {
+    const { codec, handler } = this.#init;
     for (const view of wantedOf(batch)) {
-      const parts = await this.#resultsOf(view, batch);
-      if (parts === undefined || !(await this.#add(parts, view.offset))) return;
+      const parts = await this.#steps.resultsOf(view, batch, { decode: () => decode(view, batch, codec), handler });
+      if (parts === undefined || !(await this.#steps.add(view, parts === 'dead letter' ? [] : parts))) return;
     }
   }
 
-  async idle(): Promise<void> {
-    while (this.#isCommitting) await this.#changes.next();
+  idle(): Promise<void> {
+    return this.#steps.idle();
   }
 
   settled(): Promise<void> {
-    return this.idle();
+    return this.#steps.idle();
   }
 
-  /** @returns none for a dead letter; `undefined` if the record is still to be processed */
-  async #resultsOf(view: RecordView, batch: StoredBatch): Promise<readonly EncodedPart[] | undefined> {
-    const { codec, handler } = this.#init;
-    const worker = this.#worker;
-    let results: readonly EncodedPart[] = [];
-    const transactor: RecordHandler<LogRecord<T>, readonly EncodedPart[]> = {
-      decode: () => decode(view, batch, codec),
-      handler,
-      onResult: (encoded) => {
-        results = encoded;
-      },
-    };
-    const finish = untilFinished(recordAttemptOf(transactor, worker, this.#with.attempts), worker);
-    while (!worker.isOpen) if (!(await worker.opened())) return undefined;
-    return (await finish(view, batch)) === 'unfinished' ? undefined : results;
+  firstAttemptFailed(): void {
+    this.#steps.failed();
   }
 
-  /** @returns false if the results cannot be committed */
-  async #add(parts: readonly EncodedPart[], offset: number): Promise<boolean> {
-    const records = parts.flatMap((part) => part.records);
-    const bytes = records.reduce((sum, record) => sum + sizeOf(record), 0);
-    const fitsInto = (step: Step): boolean =>
-      step.records + records.length <= stepMax.records &&
-      step.bytes + bytes <= stepMax.bytes &&
-      areNearInTime(step.parts[0]?.records[0], records);
-    while (!this.#isOver && this.#next !== undefined && !fitsInto(this.#next)) await this.#changes.next();
-    if (this.#isOver) return false;
-    this.#next ??= { parts: [], records: 0, bytes: 0, nextOffset: offset };
-    for (const part of parts) this.#next.parts.push(part);
-    this.#next.records += records.length;
-    this.#next.bytes += bytes;
-    this.#next.nextOffset = offset + 1;
-    if (!this.#isCommitting) void this.#commitAll();
-    return true;
+  obstacle(): WaitReason | undefined {
+    return this.#steps.obstacle;
   }
 
-  /** Never rejects. */
-  async #commitAll(): Promise<void> {
-    this.#isCommitting = true;
-    while (this.#next !== undefined && !this.#isOver) {
-      const step = this.#next;
-      this.#next = undefined;
-      this.#changes.notify();
-      if (step.parts.length === 0 || (await this.#commit(step))) this.#worker.processed(step.nextOffset);
-      else this.#isOver = true;
-    }
-    this.#isCommitting = false;
-    this.#changes.notify();
+  sought(): void {
+    this.#steps.sought();
   }
 
-  /** @returns false if the log was lost or given up, or the consumer must stop */
-  async #commit({ parts, nextOffset }: Step): Promise<boolean> {
-    const { world, onError, fail } = this.#with;
+  close(): void {
+    this.#steps.close();
+  }
+
+  async #commit({ handled, nextOffset }: Step<EncodedPart>): Promise<StepOutcome> {
+    if (handled.length === 0) return 'written';
+    const parts = handled.flatMap(({ results }) => results);
+    const { world, clock, onError, fail } = this.#with;
     const worker = this.#worker;
     const { group, memberId } = this.#init;
     const { log, logId, epoch } = worker.assigned;
@@ -144,15 +99,17 @@ export class TransactProcessor<T> implements Processor {
     const goesOn = async (error: CommitlogError): Promise<boolean> => {
       // The member hears of a lost log with its next sync.
       if (error.code !== 'PRODUCER_FENCED') onError(error);
-      if (!worker.isEnding) await sleep(backoff.nextMs(), world.clock);
+      if (!worker.isEnding) await sleep(backoff.nextMs(), clock);
       return !worker.isEnding && (await worker.owned());
     };
     while (await worker.owned()) {
       try {
         await world.transactor!.run(parts, { input: { cursor, goesOn } });
-        return true;
+        return 'written';
       } catch (cause) {
         const error = cause as CommitlogError;
+        // Each record names its own logs, so a missing one is its fault too.
+        if (refusesRecords(error) || (error.code === 'LOG_NOT_FOUND' && error.outcome === 'not-applied')) return error;
         const isInDoubt = error.outcome !== 'not-applied';
         if (!isInDoubt && !isFinal(error) && (await goesOn(error))) continue;
         // After an unknown outcome, only the stored cursor tells the next owner where to begin.
@@ -162,7 +119,7 @@ export class TransactProcessor<T> implements Processor {
         break;
       }
     }
-    return false;
+    return 'unfinished';
   }
 }
 

@@ -1,8 +1,8 @@
 import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
+import type { WaitReason } from '@commitlog/api/client';
 import { isTombstone, type RecordInput, type RecordView } from '@commitlog/record';
-import type { Clock } from '@commitlog/runtime';
-import { areNearInTime, sizeOf } from '../append/batch-records.js';
+import { sizeOf } from '../append/batch-records.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
 import type { Codec } from '../public/codec.js';
@@ -10,12 +10,10 @@ import type { HandlerContext, OutputRecord, TransformOutput } from '../public/ha
 import { type AppendOptions, encodeRecord, type LogRecord, type Tombstone, tombstoneOf } from '../public/record.js';
 import { decode, wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
-import { Changes } from '../waiting/changes.js';
-import type { Attempts } from './attempts.js';
 import type { LogWorker } from './log-worker.js';
 import type { Processor } from './processor.js';
-import { type RecordHandler, recordAttemptOf, untilFinished } from './record-attempt.js';
-import type { Step, StepWriter } from './step-writer.js';
+import type { StepWriter } from './step-writer.js';
+import { type Handled, type Step, type StepOutcome, type StepOutput, Steps, type StepsComponents } from './steps.js';
 import type { Result } from './written-results.js';
 
 export interface TransformProcessorInit<T, U> {
@@ -24,60 +22,56 @@ export interface TransformProcessorInit<T, U> {
   readonly handler: (record: LogRecord<T>, context: HandlerContext) => TransformOutput<U> | Promise<TransformOutput<U>>;
 }
 
-export interface TransformProcessorComponents {
-  readonly attempts: Attempts;
+export interface TransformProcessorComponents extends StepsComponents {
   readonly output: StepWriter;
-  readonly clock: Clock;
-  /** Stops the consumer. */
-  readonly fail: (error: CommitlogError) => void;
 }
 
-/** A step that still collects results. */
-interface OpenStep extends Step {
-  readonly results: Result[];
-  bytes: number;
-  /** The next input offset to process. */
-  nextOffset: number;
-  gapOffset?: number;
-}
+/** The records of a step must fit into one batch. */
+const stepMax = { records: Number.POSITIVE_INFINITY, bytes: 900 * 1024 } as const;
 
-/** Maximum size of a step with several records, in bytes. They must fit into one batch. */
-const stepBytesMax = 900 * 1024;
-
-/** Writes the results of a handler to another log. Collects results while others are written. */
+/** Writes the results of a handler to another log. */
 export class TransformProcessor<T, U> implements Processor {
-  begunOffset = 0;
   readonly #init: TransformProcessorInit<T, U>;
   readonly #worker: LogWorker;
   readonly #with: TransformProcessorComponents;
-  readonly #changes = new Changes();
-  /** Results that are not being written yet. */
-  #next: OpenStep | undefined;
-  #isWriting = false;
+  readonly #steps: Steps<RecordInput>;
   /** Input offset up to which the output log had the results at the start. */
   #doneOffset: number | undefined;
   /** The offset of the next record, unless it was removed. */
   #expectedOffset: number;
-  /** Whether the log was lost, or the consumer must stop. */
-  #isOver = false;
 
   constructor(init: TransformProcessorInit<T, U>, worker: LogWorker, components: TransformProcessorComponents) {
     this.#init = init;
     this.#worker = worker;
     this.#with = components;
     this.#expectedOffset = Number(worker.assigned.cursor - worker.assigned.skipped);
+    const output: StepOutput<RecordInput> = {
+      stepMax,
+      recordsOf: (results) => results,
+      write: (step) => this.#write(step),
+      gaveUp: (refused) => components.output.refused(resultsOf(refused)),
+    };
+    this.#steps = new Steps(output, worker, components);
+  }
+
+  get begunOffset(): number {
+    return this.#steps.begunOffset;
   }
 
   async process(batch: StoredBatch): Promise<void> {
     const doneOffset = this.#doneOffset ?? (await this.#start(batch.firstOffset));
     if (doneOffset === undefined) return;
     this.#worker.processed(doneOffset);
+    const { codec, handler } = this.#init;
     for (const view of wantedOf(batch)) {
       if (view.offset < doneOffset) continue;
       this.#reached(view.offset);
-      const records = await this.#resultsOf(view, batch);
+      const records = await this.#steps.resultsOf<T>(view, batch, {
+        decode: () => decode(view, batch, codec),
+        handler: async (record, context) => this.#encoded(await handler(record, context), view, record.value),
+      });
       if (records === undefined) return;
-      if (!(await (records === 'dead letter' ? this.#skip(view.offset) : this.#add(records, view.offset)))) return;
+      if (!(await (records === 'dead letter' ? this.#skip(view.offset) : this.#steps.add(view, records)))) return;
     }
   }
 
@@ -96,8 +90,24 @@ export class TransformProcessor<T, U> implements Processor {
     return this.#with.output.owesWarning({ firstOffset: this.#expectedOffset, nextOffset: offset });
   }
 
-  async idle(): Promise<void> {
-    while (this.#isWriting) await this.#changes.next();
+  idle(): Promise<void> {
+    return this.#steps.idle();
+  }
+
+  firstAttemptFailed(): void {
+    this.#steps.failed();
+  }
+
+  obstacle(): WaitReason | undefined {
+    return this.#steps.obstacle;
+  }
+
+  sought(): void {
+    this.#steps.sought();
+  }
+
+  close(): void {
+    this.#steps.close();
   }
 
   gaveUp(offset: number): void {
@@ -111,7 +121,7 @@ export class TransformProcessor<T, U> implements Processor {
     // A release needs the history, to keep the cursor before a gap that was not named.
     if (this.#doneOffset !== undefined && !this.#worker.isEnding) this.#sought();
     // The step of a former owner may still be incomplete.
-    this.begunOffset = Math.max(this.begunOffset, this.#with.output.formerEndOffset);
+    this.#steps.begunOffset = Math.max(this.begunOffset, this.#with.output.formerEndOffset);
   }
 
   get #wasInterrupted(): boolean {
@@ -148,25 +158,8 @@ export class TransformProcessor<T, U> implements Processor {
   async #skip(offset: number): Promise<boolean> {
     await this.idle();
     this.#with.output.gaveUp(offset);
-    if (!this.#isOver) this.#worker.processed(offset + 1);
-    return !this.#isOver;
-  }
-
-  /** @returns `undefined` if the record is still to be processed */
-  async #resultsOf(view: RecordView, batch: StoredBatch): Promise<readonly RecordInput[] | 'dead letter' | undefined> {
-    const { codec, handler } = this.#init;
-    const worker = this.#worker;
-    let results: readonly RecordInput[] | undefined;
-    const transformer: RecordHandler<LogRecord<T>, readonly RecordInput[]> = {
-      decode: () => decode(view, batch, codec),
-      handler: async (record, context) => this.#encoded(await handler(record, context), view, record.value),
-      onResult: (encoded) => {
-        results = encoded;
-      },
-    };
-    const finish = untilFinished(recordAttemptOf(transformer, worker, this.#with.attempts), worker);
-    while (!worker.isOpen) if (!(await worker.opened())) return undefined;
-    return (await finish(view, batch)) === 'dead letter' ? 'dead letter' : results;
+    if (!this.#steps.isOver) this.#worker.processed(offset + 1);
+    return !this.#steps.isOver;
   }
 
   #encoded(output: TransformOutput<U>, input: RecordView, inputValue: T): readonly RecordInput[] {
@@ -191,45 +184,17 @@ export class TransformProcessor<T, U> implements Processor {
     );
   }
 
-  /** @returns false if the results cannot be written */
-  async #add(records: readonly RecordInput[], offset: number): Promise<boolean> {
-    const bytes = records.reduce((sum, record) => sum + sizeOf(record), 0);
-    if (records.length > 1 && bytes > stepBytesMax) {
-      const message = `the ${records.length} results for offset ${offset} of ${this.#worker.assigned.log} have ${bytes} bytes, expected at most ${stepBytesMax}: they are written together. Return fewer or smaller records`;
-      this.#with.fail(new CommitlogError('TOO_LARGE', message, { offset }));
-      return false;
-    }
-    while (!this.#isOver && this.#next !== undefined && !fitsInto(this.#next, records, bytes)) {
-      await this.#changes.next();
-    }
-    if (this.#isOver) return false;
-    this.#next ??= { results: [], bytes: 0, firstOffset: offset, nextOffset: offset };
-    for (const record of records) this.#next.results.push({ offset, record });
-    this.#next.bytes += bytes;
-    if (offset > this.#next.nextOffset) this.#next.gapOffset ??= this.#next.nextOffset;
-    this.#next.nextOffset = offset + 1;
-    if (!this.#isWriting) void this.#write();
-    return true;
-  }
-
-  /** Never rejects. */
-  async #write(): Promise<void> {
-    this.#isWriting = true;
-    while (this.#next !== undefined && !this.#isOver) {
-      const step = this.#next;
-      this.#next = undefined;
-      this.#changes.notify();
-      this.begunOffset = step.nextOffset;
-      if (await this.#with.output.write(step)) this.#worker.processed(step.nextOffset);
-      else this.#isOver = true;
-    }
-    this.#isWriting = false;
-    this.#changes.notify();
+  async #write({ handled, ...range }: Step<RecordInput>): Promise<StepOutcome> {
+    const results = handled.flatMap(resultsOf);
+    const bytes = handled.length === 1 ? results.reduce((sum, { record }) => sum + sizeOf(record), 0) : 0;
+    if (results.length === 1 || bytes <= stepMax.bytes) return await this.#with.output.write({ ...range, results });
+    const message = `the ${results.length} results have ${bytes} bytes, expected at most ${stepMax.bytes}: they are written together. Return fewer or smaller records`;
+    return new CommitlogError('TOO_LARGE', message);
   }
 }
 
-function fitsInto(step: OpenStep, records: readonly RecordInput[], bytes: number): boolean {
-  return areNearInTime(step.results[0]?.record, records) && step.bytes + bytes <= stepBytesMax;
+function resultsOf({ view: { offset }, results }: Handled<RecordInput>): readonly Result[] {
+  return results.map((record) => ({ offset, record }));
 }
 
 /** Codecs read a tombstone as `null` or as empty. Returned so with its key, it is one again. */

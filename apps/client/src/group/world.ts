@@ -1,6 +1,7 @@
 import type { groupsV1, PartitionHash } from '@commitlog/api/client';
 import type { RecordInput, RecordView } from '@commitlog/record';
 import type { Clock, Random } from '@commitlog/runtime';
+import type { RecordRules } from '../append/record-refusal.js';
 import type { StoredBatch } from '../read/stream.js';
 import type { Transactor } from '../transaction/transactor.js';
 
@@ -60,6 +61,8 @@ export interface OutputLogs {
   readonly logs: readonly { readonly log: string; readonly logId?: string | undefined }[];
   /** Only for a partitioned log. */
   readonly hash?: PartitionHash;
+  /** Only for a partitioned log. */
+  readonly rules?: RecordRules;
   /** Only if it has grown. */
   readonly earlierCounts?: readonly number[] | undefined;
   /** Once the log is compacted, this finds the other partitions than its own that have a key. */

@@ -247,7 +247,8 @@ export interface Consumer<T> extends AsyncIterable<ConsumedRecord<T>> {
    *
    * **Promised:** the output log has the results of each input record once, and those of one input
    * record together, even if processes die at any point, are replaced or lose their connection. The
-   * results of an input record that became a dead letter are missing.
+   * results of an input record that became a dead letter are missing. A record also becomes one if
+   * the log refuses its results.
    *
    * **Not promised:** the handler may run several times for a record, and only the results of one
    * run are written. So its other effects may repeat. Results are written again after `commitlog
@@ -270,6 +271,7 @@ export interface Consumer<T> extends AsyncIterable<ConsumedRecord<T>> {
    * Appends what a handler returns for each record to any logs, and moves the group's cursor, in
    * one transaction. So each record has its results exactly once, all or none, even if processes
    * die. The results of consecutive records may share a transaction. A dead letter has no results.
+   * A record also becomes one if its results are invalid or too large, or name an unknown log.
    *
    * ```ts
    * await consumer.transact(async ({ value }) => [

@@ -88,7 +88,7 @@ test('transform writes results whose times are too far apart for one batch', asy
 test('transform reports a time that is no number as an invalid argument', async () => {
   await Promise.all(['stamps', 'stamped'].map((log) => client.logs.create(log)));
   await put('stamps', 'a', 'b', 'c');
-  const consumer = client.consumer({ group: 'stamped', logs: 'stamps' });
+  const consumer = client.consumer({ group: 'stamped', logs: 'stamps', deadLetterLog: false });
   const ended = consumer.transform({ to: 'stamped', codec: text() }, ({ value }) => {
     return { value, producerTimeMs: value === 'c' ? (5n as never) : 5 };
   });
@@ -211,17 +211,39 @@ test.each([
   ['time', { value: Buffer.from('c'), producerTimeMs: 1.5 }],
   ['value', {}],
   ['header', { value: Buffer.from('c'), headers: [{ name: 'unit', value: 'cup' }] }],
-])('transform stops at a result with an invalid %s after valid ones', async (part, invalid) => {
+  ['expectedOffset', { value: Buffer.from('c'), expectedOffset: 0 }],
+])('transform makes a dead letter of a record whose result has an invalid %s', async (part, invalid) => {
   const [logs, to] = [`inputs-${part}`, `outputs-${part}`];
   await Promise.all([logs, to].map((log) => client.logs.create(log)));
-  await put(logs, 'a', 'b', 'c');
-  const errors: unknown[] = [];
-  const consumer = client.consumer({ group: logs, logs, on: { error: (error) => errors.push(error) } });
-  consumer
-    .transform({ to, codec: bytes() }, ({ value }) =>
-      value === 'c' ? (invalid as never) : { value: Buffer.from(value) },
-    )
-    .catch((error) => errors.push(error));
-  await until('the consumer reports an error', () => errors.length > 0);
-  expect(errors[0]).toMatchObject({ code: 'INVALID_ARGUMENT', message: expect.stringContaining(part) });
+  await put(logs, 'a', 'b', 'c', 'd');
+  const letters: unknown[] = [];
+  const on = { deadLetter: (failed: unknown) => letters.push(failed) };
+  await using consumer = client.consumer({ group: logs, logs, maxAttempts: 1, on });
+  void consumer.transform({ to, codec: bytes() }, ({ value }) =>
+    value === 'c' ? (invalid as never) : { value: Buffer.from(value) },
+  );
+  await until('all records are finished', () => consumer.logs[0]?.cursor === 4);
+  const error = { code: 'INVALID_ARGUMENT', message: expect.stringContaining(part) };
+  expect(letters).toMatchObject([{ offset: 2, error }]);
+  expect(await valuesIn(to)).toEqual(['a', 'b', 'd']);
 });
+
+test('transform writes no result of a record if one partition would refuse another', async () => {
+  await client.logs.create('sheets');
+  await client.logs.create('cells', { partitions: 2, compact: true, contentType: 'application/json' });
+  await put('sheets', '1', 'keyless', '2', 'no json', '3');
+  await using consumer = client.consumer({ group: 'sheets', logs: 'sheets', on: { deadLetter() {} } });
+  void consumer.transform({ to: 'cells', codec: text() }, ({ value, offset }) => [
+    ...Array.from('abcd', (key) => ({ key: `${key}${offset}`, value: `${offset}` })),
+    value === 'keyless' ? { value: '9' } : { key: `last${offset}`, value: value === 'no json' ? value : `${offset}` },
+  ]);
+  await until('all records are finished', () => consumer.logs[0]?.cursor === 5);
+  expect((await valuesIn('cells')).sort().join('')).toBe('000002222244444');
+  expect(await valuesIn('sheets.dead')).toEqual(['keyless', 'no json']);
+});
+
+async function valuesIn(log: string): Promise<string[]> {
+  const values: string[] = [];
+  for await (const { value } of client.log(log).read({ consistency: 'linearizable' })) values.push(value);
+  return values;
+}

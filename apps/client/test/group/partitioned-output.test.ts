@@ -218,7 +218,8 @@ test('opens only the partitions that get results', async () => {
 test('refuses an invalid key, and partitions that the consumer reads', async () => {
   const world = new World();
   world.put('in', 'a1');
-  expect((await world.own({}, (value) => ({ value, key: 7 as never }))).failure?.message).toContain('text or bytes');
+  await world.own({}, (value) => ({ value, key: 7 as never }));
+  expect(world.valuesOf('in.dead')).toEqual(['a1']);
   expect((await world.own({}, byDigits, { logs: ['in', 'out/*'] })).failure?.message).toContain('does not read');
   expect(world.results).toEqual(['', '', '']);
 });

@@ -5,12 +5,12 @@ import { wantedOf } from '../../read/log-reading.js';
 import type { StoredBatch } from '../../read/stream.js';
 import { Changes } from '../../waiting/changes.js';
 import type { LogWorker } from '../log-worker.js';
+import { Outage } from '../outage.js';
 import type { Processor } from '../processor.js';
 import type { AttemptOutcome, RecordAttempt } from '../record-attempt.js';
 import type { Lane } from './lane.js';
 import { LaneSearch } from './lane-search.js';
 import { type LaneSettings, Lanes, type LanesComponents } from './lanes.js';
-import { Outage } from './outage.js';
 import { SecondRead } from './second-read.js';
 
 export interface LaneProcessorComponents extends Pick<LanesComponents, 'clock' | 'memories'> {
@@ -56,7 +56,11 @@ export class LaneProcessor implements Processor {
     this.#worker = worker;
     this.#with = components;
     const { unfinished = settings.running } = settings;
-    this.#outage = new Outage(unfinished, { clock: components.clock, onDue: this.#advance });
+    this.#outage = new Outage(unfinished, {
+      clock: components.clock,
+      onOngoing: components.onOutage,
+      onDue: this.#advance,
+    });
     [this.#lanes, this.#secondRead] = this.#newLanes();
     const { saves } = worker;
     if (saves.restored !== undefined) this.#lanes.restore(saves.restored, worker.cursor);
@@ -77,8 +81,7 @@ export class LaneProcessor implements Processor {
   }
 
   firstAttemptFailed(): void {
-    this.#outage.failures += 1;
-    if (this.#outage.isOngoing) this.#with.onOutage(this.#outage.failures);
+    this.#outage.failed();
   }
 
   endSearch(): boolean {

@@ -2,6 +2,8 @@ import type { Clock, Timer } from '@commitlog/runtime';
 
 export interface OutageComponents {
   readonly clock: Clock;
+  /** One more record has failed during an outage. */
+  readonly onOngoing: (failures: number) => void;
   /** Another record may begin. */
   readonly onDue: () => void;
 }
@@ -18,7 +20,7 @@ const pauseMs = { step: 10, max: 1000 };
  */
 export class Outage {
   /** Number of records whose first attempt has failed since the last success. */
-  failures = 0;
+  #failures = 0;
   readonly #failuresMax: number;
   readonly #with: OutageComponents;
   #pause: Timer | undefined;
@@ -29,8 +31,8 @@ export class Outage {
     this.#with = components;
   }
 
-  get isOngoing(): boolean {
-    return this.failures > this.#failuresMax;
+  get #isOngoing(): boolean {
+    return this.#failures > this.#failuresMax;
   }
 
   /** Whether first attempts must wait. Retries keep their own times. */
@@ -38,10 +40,16 @@ export class Outage {
     return this.#pause !== undefined;
   }
 
+  /** The first attempt of a record has failed. */
+  failed(): void {
+    this.#failures += 1;
+    if (this.#isOngoing) this.#with.onOngoing(this.#failures);
+  }
+
   /** The first attempt of a record starts. */
   started(): void {
-    if (!this.isOngoing) return;
-    const delayMs = Math.min(pauseMs.max, pauseMs.step * (this.failures - this.#failuresMax));
+    if (!this.#isOngoing) return;
+    const delayMs = Math.min(pauseMs.max, pauseMs.step * (this.#failures - this.#failuresMax));
     this.#pause ??= this.#with.clock.after(delayMs, () => {
       this.#pause = undefined;
       this.#with.onDue();
@@ -49,7 +57,7 @@ export class Outage {
   }
 
   end(): void {
-    this.failures = 0;
+    this.#failures = 0;
     this.#pause?.cancel();
     this.#pause = undefined;
   }

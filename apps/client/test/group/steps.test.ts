@@ -1,0 +1,119 @@
+import { partitionOf } from '@commitlog/api/client';
+import type { RecordInput } from '@commitlog/record';
+import { describe, expect, test } from 'vitest';
+import type { GroupProducer, GroupWorld, ProducerOwner } from '../../src/group/world.js';
+import { CommitlogError, text } from '../../src/index.js';
+import { encodedParts } from '../../src/transaction/routed-parts.js';
+import { ModelWorld } from './model.js';
+
+/** Its logs refuse all batches with a value that ends in `!`. */
+class World extends ModelWorld {
+  refusal = new CommitlogError('INVALID_ARGUMENT', 'no shouting', { outcome: 'not-applied' });
+  readonly errors: string[] = [];
+  readonly transactor: NonNullable<GroupWorld['transactor']> = {
+    encode: (parts, codec) => encodedParts(parts, codec, 0),
+    run: async (parts) => {
+      await this.#admit(parts.flatMap(({ records }) => records));
+      for (const { log, records } of parts) this.add(log, records);
+      return [];
+    },
+  };
+
+  override async openProducer(log: string, owner: ProducerOwner): Promise<GroupProducer> {
+    const producer = await super.openProducer(log, owner);
+    return { ...producer, append: (records) => this.#admit(records).then(() => producer.append(records)) };
+  }
+
+  /** Copies each value of `in` to `out`, except for `-`. */
+  start(how: 'transact' | 'transform', epoch = 1) {
+    this.assign('in', { epoch });
+    Object.assign(this.assigned[0]!, { losses: epoch - 1 });
+    const on = { deadLetter() {}, error: ({ message }: Error) => this.errors.push(message) };
+    const consumer = this.consumer({ logs: 'in', maxAttempts: 1, on });
+    const resultsOf = (value: string) => {
+      if (value === 'throw') throw new Error('no tea');
+      return value === '-' ? [] : [{ value, key: value[0]! }];
+    };
+    const running =
+      how === 'transact'
+        ? consumer.transact(({ value }) => [{ log: 'out', records: resultsOf(value) }])
+        : consumer.transform({ to: 'out', codec: text() }, ({ value }) => resultsOf(value));
+    return { consumer, ended: running.catch((error: CommitlogError) => error) };
+  }
+
+  async #admit(records: readonly RecordInput[]): Promise<void> {
+    await new Promise<void>((resolve) => this.clock.after(1, resolve));
+    if (records.some(({ value }) => Buffer.from(value).toString().endsWith('!'))) throw this.refusal;
+  }
+}
+
+describe.each(['transact', 'transform'] as const)('%s', (how) => {
+  test('makes dead letters of only the records whose results are refused', async () => {
+    const world = new World();
+    world.put('in', 'a', 'b', 'c!', '-', 'd', 'e!', 'f!', 'g', 'h!', '-');
+    world.start(how);
+    await world.pass(3000);
+    expect([world.valuesOf('out').join(''), world.valuesOf('in.dead').join('')]).toEqual(['abdg', 'c!e!f!h!']);
+    expect([world.cursors.get('in'), world.errors]).toEqual([10, []]);
+  });
+
+  test.each([
+    new CommitlogError('PERMISSION_DENIED', 'denied', { outcome: 'not-applied' }),
+    new CommitlogError('INVALID_ARGUMENT', 'in doubt', { outcome: 'unknown' }),
+  ])('stops at a failure that is $message', async (refusal) => {
+    const world = Object.assign(new World(), { refusal });
+    world.put('in', 'a!');
+    const { ended } = world.start(how);
+    await world.pass(3000);
+    expect([await ended, world.valuesOf('in.dead')]).toMatchObject([{ code: refusal.code }, []]);
+  });
+
+  test.each([['a!'], ['a!', '-'], ['throw']])('slows down while all records fail like %s %s', async (...values) => {
+    const world = new World();
+    world.put('in', ...Array.from({ length: 150 }, () => values).flat(), 'b', ...Array(50).fill(values[0]), 'c');
+    world.start(how);
+    await world.pass(3000);
+    expect(world.valuesOf('in.dead').length).toBeGreaterThan(100);
+    expect(world.valuesOf('in.dead').length).toBeLessThan(130);
+    await world.pass(12_000);
+    expect([world.valuesOf('out'), world.valuesOf('in.dead').length]).toEqual([['b', 'c'], 200]);
+  });
+
+  test('continues after a seek during an outage, and closes during one', async () => {
+    const world = new World();
+    world.put('in', ...Array(300).fill('a!'), 'b');
+    const { consumer, ended } = world.start(how);
+    await world.pass(3000);
+    consumer.seek('in', 300);
+    await world.pass(3000);
+    expect(world.valuesOf('out')).toEqual(['b']);
+    const before = world.valuesOf('in.dead').length;
+    world.put('in', ...Array(300).fill('a!'));
+    await world.pass(3000);
+    void consumer.close();
+    await world.pass(1000);
+    expect([await ended, world.cursors.get('in')]).toEqual([
+      undefined,
+      301 + world.valuesOf('in.dead').length - before,
+    ]);
+  });
+});
+
+test('transform does not repeat the results that other partitions took from a refused step', async () => {
+  const [a, b] = [0, 1].map((at) =>
+    Array.from('abcdefgh').find((key) => partitionOf(key, { count: 2, hash: 'crc32' }) === at),
+  );
+  const world = new World();
+  world.partitioned.set('out', 2);
+  world.put('in', `${a}0`, `${a}1`, `${b}2`, `${b}3!`, `${a}4`, `${b}5`);
+  const expected = [`${a}0,${a}1,${a}4`, `${b}2,${b}5`, []];
+  // The second owner begins at offset 0 again, as after a crash.
+  for (const epoch of [1, 2]) {
+    const { consumer } = world.start('transform', epoch);
+    await world.pass(5000);
+    expect([`${world.valuesOf('out/0')}`, `${world.valuesOf('out/1')}`, world.errors]).toEqual(expected);
+    expect(world.cursors.get('in')).toBe(6);
+    void consumer.close();
+    await world.pass(5000);
+  }
+});
