@@ -165,7 +165,7 @@ export class GroupCoordinator {
     const shared = { isLeading: () => true, ...components, index, rounds: this.#rounds };
     this.#progressRoom = new ProgressRoom(shared);
     this.#replays = new ReplayMembers({ index, rounds: this.#rounds, room: this.#progressRoom });
-    this.kafka = new KafkaGroups(shared);
+    this.kafka = new KafkaGroups({ ...shared, table });
     this.#transactions = new TransactionCoordinator({ ...shared, table });
     this.transactions = this.#transactions;
     this.transactionHealth = this.#transactions.health;

@@ -191,7 +191,7 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
         return group && commitGrowth(group, commits);
       },
       change: (find, nowMs) => {
-        const next = withOffsets(this.#idOf(claim), name, commits);
+        const next = withOffsets(this.#idOf(claim), name, table.ordered(claim.id, name, commits));
         table.requireRoom(claim.id, next);
         noteUse(acceptPending(find(name), member, commits, nowMs), clock.wallMs());
         table.set(claim.id, next);

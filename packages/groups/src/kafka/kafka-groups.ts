@@ -22,6 +22,7 @@ import {
   type SyncRequest,
 } from '../state/kafka-protocol.js';
 import { cursorGrowth, type Growth, memberGrowth } from '../state/key-limits.js';
+import type { TransactionTable } from '../transactions/transaction-table.js';
 import { noteUse } from './kafka-expiry.js';
 
 /** While a group has members, the coordinator checks this often that it still leads, in ms. */
@@ -31,6 +32,8 @@ const cursorBytes = 128;
 
 export interface KafkaGroupsComponents {
   readonly rounds: Rounds;
+  /** @internal */
+  readonly table: Pick<TransactionTable, 'supersede'>;
   readonly index: LogIndex;
   readonly clock: Clock;
   readonly isLeading: () => boolean;
@@ -145,6 +148,7 @@ export class KafkaGroups {
         const logs = commits.map(({ log }) => log);
         const accepted = new Set(group.kafka.acceptCommit(claim, nowMs, logs));
         for (const commit of commits) if (accepted.has(commit.log)) group.commit(commit);
+        this.#with.table.supersede(name, accepted);
         noteUse(group, this.#with.clock.wallMs());
       },
     });

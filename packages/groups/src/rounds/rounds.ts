@@ -345,8 +345,9 @@ export class Rounds {
     for (const group of groups) if (!group.isDeleted) operations.push(...(await this.#subscribe(group)));
     const { ids, decisions, operations: ofIds } = this.#with.table.takeChanges();
     const all = [...operations, ...ofIds];
-    // Any part of a split write can be lost. In this order, a successor can complete the cursors.
-    const writes = decisions.length === 0 || this.#fence.isAtomic(all) ? [all] : [decisions, operations, ofIds];
+    // Any part of a split write can be lost. In this order, a successor can complete the cursors,
+    // and a pending cursor is dropped only after the commit that supersedes it is stored.
+    const writes = ofIds.length === 0 || this.#fence.isAtomic(all) ? [all] : [decisions, operations, ofIds];
     if (all.length === 0) await this.#fence.confirm();
     for (const write of writes) if (write.length > 0) await this.#fence.write(write);
     for (const { name, isDeleted } of groups) if (isDeleted) this.#groups.delete(name);

@@ -56,16 +56,21 @@ export interface StoredTransaction extends ProducerEpoch {
 
 export interface GroupOffsets {
   readonly name: string;
-  readonly commits: readonly Commit[];
+  readonly commits: readonly PendingCommit[];
   /** Only for the SDK. Its cursors are never pending, because they come with the decision. */
   readonly owner?: CursorOwner | undefined;
+}
+
+export interface PendingCommit extends Commit {
+  /** Above those that other transactions have sent earlier for the same cursor. Default: 0. */
+  readonly order?: number | undefined;
 }
 
 /** Fields of later releases are kept. */
 const producer = z.looseObject({ producerId: z.number(), epoch: z.number() });
 const outcome = z.enum(['commit', 'abort']).optional();
 const owner = z.object({ memberId: z.string(), epoch: z.number() });
-const commit = z.object({ log: z.string(), offset: z.number(), metadata: z.string() });
+const commit = z.object({ log: z.string(), offset: z.number(), metadata: z.string(), order: z.number().optional() });
 export const resultsRecord: z.ZodType<readonly RequestResult[]> = z.array(
   z.object({ baseOffset: z.number(), term: z.number(), appendTime: z.number() }),
 );

@@ -2,7 +2,6 @@
  * The life of one transactional id, without a store or a clock. Each rule returns the id's next
  * state, which is its argument if nothing changes, or throws a TransactionError.
  */
-import type { Commit } from '../state/kafka-protocol.js';
 import {
   type InitRequest,
   type Outcome,
@@ -15,7 +14,7 @@ import {
   type TransactionState,
   type TransactionStatus,
 } from './transaction-calls.js';
-import type { GroupOffsets, StoredId, StoredTransaction } from './transaction-records.js';
+import type { GroupOffsets, PendingCommit, StoredId, StoredTransaction } from './transaction-records.js';
 
 /** Kafka's field has 16 bits, and its clients treat the highest value as exhausted. */
 const epochMax = 32_766;
@@ -124,13 +123,13 @@ export function withGroup(stored: OpenId, name: string): OpenId {
 }
 
 /** A later offset for the same log replaces the earlier one. */
-export function withOffsets(stored: StoredId, name: string, commits: readonly Commit[]): OpenId {
+export function withOffsets(stored: StoredId, name: string, commits: readonly PendingCommit[]): OpenId {
   const added = stored.unfinished?.groups.find((group) => group.name === name);
   if (!isOpen(stored) || added === undefined) {
     const message = `expected an open transaction with the group ${JSON.stringify(name)}: add the group before its offsets`;
     throw new TransactionError('invalid-state', message);
   }
-  const all = [...added.commits, ...commits].map(({ log, offset, metadata }) => ({ log, offset, metadata }));
+  const all = [...added.commits, ...commits];
   const changed = { name, commits: [...new Map(all.map((commit) => [commit.log, commit])).values()] };
   const groups = stored.unfinished.groups.map((group) => (group === added ? changed : group));
   return { ...stored, unfinished: { ...stored.unfinished, groups } };

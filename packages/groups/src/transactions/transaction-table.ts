@@ -2,9 +2,16 @@ import type { SystemStore } from '@commitlog/cluster';
 import { budgets, pagesOf } from '@commitlog/cluster/internal';
 import type { Operation } from '@commitlog/kv';
 import { type Clock, visitInTurns } from '@commitlog/runtime';
-import { jsonBytesOf } from '../state/kafka-protocol.js';
+import { type Commit, jsonBytesOf } from '../state/kafka-protocol.js';
 import { TransactionError, transactionLimits } from './transaction-calls.js';
-import { decodeId, encodeId, type GroupOffsets, type StoredId, transactionKeys } from './transaction-records.js';
+import {
+  decodeId,
+  encodeId,
+  type GroupOffsets,
+  type PendingCommit,
+  type StoredId,
+  transactionKeys,
+} from './transaction-records.js';
 
 export interface TableLimits {
   readonly ids: number;
@@ -143,10 +150,23 @@ export class TransactionTable {
 
   /** The ids of the logs in which transactions may still move a group's cursors. */
   pendingLogsOf(group: string): readonly string[] {
-    return [...(this.#pending.get(group) ?? [])].flatMap((id) => {
-      const { commits } = this.#ids.get(id)!.unfinished!.groups.find(({ name }) => name === group)!;
-      return commits.map(({ log }) => log);
-    });
+    return this.#pendingIdsOf(group).flatMap((id) => this.#commitsOf(id, group).map(({ log }) => log));
+  }
+
+  /** Orders the offsets that an id sends now after those that other transactions have sent. */
+  ordered(id: string, group: string, commits: readonly Commit[]): readonly PendingCommit[] {
+    const orders = new Map<string, number>();
+    for (const other of this.#pendingIdsOf(group).filter((each) => each !== id)) {
+      for (const { log, order = 0 } of this.#commitsOf(other, group)) {
+        orders.set(log, Math.max(order + 1, orders.get(log) ?? 0));
+      }
+    }
+    return commits.map(({ log, offset, metadata }) => ({ log, offset, metadata, order: orders.get(log) }));
+  }
+
+  /** A plain commit has moved these cursors. As in Kafka, the offset that was sent last counts. */
+  supersede(group: string, logs: Iterable<string>): void {
+    this.#dropBefore(group, new Map(Array.from(logs, (log) => [log, Number.POSITIVE_INFINITY])));
   }
 
   /** The groups that {@link takeCommitted} would return. */
@@ -161,7 +181,11 @@ export class TransactionTable {
       const stored = this.#ids.get(id)!;
       this.#decisions.set(id, operationOf(id, stored));
       this.set(id, { ...stored, unfinished: { ...stored.unfinished!, groups: [] } });
-      return stored.unfinished!.groups;
+      const { groups } = stored.unfinished!;
+      for (const { name, commits } of groups) {
+        this.#dropBefore(name, new Map(commits.map(({ log, order = 0 }) => [log, order])));
+      }
+      return groups;
     });
   }
 
@@ -171,6 +195,26 @@ export class TransactionTable {
     this.#changed.clear();
     this.#decisions.clear();
     return { ids, decisions, operations: ids.map((id) => operationOf(id, this.#ids.get(id))) };
+  }
+
+  #pendingIdsOf(group: string): readonly string[] {
+    return [...(this.#pending.get(group) ?? [])];
+  }
+
+  #commitsOf(id: string, group: string): readonly PendingCommit[] {
+    return this.#ids.get(id)!.unfinished!.groups.find(({ name }) => name === group)!.commits;
+  }
+
+  /** Drops a group's pending cursors whose order is below the one that is given for their log. */
+  #dropBefore(group: string, orders: ReadonlyMap<string, number>): void {
+    for (const id of this.#pendingIdsOf(group)) {
+      const before = this.#commitsOf(id, group);
+      const commits = before.filter(({ log, order = 0 }) => order >= (orders.get(log) ?? 0));
+      if (commits.length === before.length) continue;
+      const stored = this.#ids.get(id)!;
+      const groups = stored.unfinished!.groups.map((each) => (each.name === group ? { ...each, commits } : each));
+      this.set(id, { ...stored, unfinished: { ...stored.unfinished!, groups } });
+    }
   }
 
   /** The longest idle id of the SDK, if it was last used before a time. */

@@ -70,6 +70,64 @@ it('does not move a cursor again when a successor repeats the markers', async ()
   expect(await test.offsets()).toEqual([9, 5]);
 });
 
+/** A plain commit in the log `a`. */
+function commitIn(test: TestTransactions, offset: number): Promise<void> {
+  return test.groups.coordinator.kafka.commit('billing', outsider, [{ log: test.a.id, offset, metadata: '' }]);
+}
+
+it.each([9, 1])('keeps the later plain commit of %i, also on a successor', async (offset) => {
+  const { test, producer } = await withPending();
+  await test.result(commitIn(test, offset));
+  test.elect();
+  await test.end(producer, 'commit');
+  expect(await test.offsets()).toEqual([offset, 5]);
+});
+
+it('keeps a later plain commit that shares its round with the decision', async () => {
+  const { test, producer } = await withPending();
+  // The first call has a round of its own, during which the others arrive.
+  await test.result(Promise.all([test.calls.describe('app'), test.calls.end(producer, 'commit'), commitIn(test, 9)]));
+  expect(await test.offsets()).toEqual([9, 5]);
+});
+
+it('takes an offset that a transaction sends again after a plain commit', async () => {
+  const { test, producer } = await withPending();
+  await test.result(commitIn(test, 9));
+  await test.addOffsets(producer, 5);
+  await test.end(producer, 'commit');
+  expect(await test.offsets()).toEqual([5, 5]);
+});
+
+it('keeps a pending cursor if the split write of a later commit is lost', async () => {
+  const { test, producer } = await withPending({ writeOperationsMax: 1 });
+  test.beforeWrite = ([key]) => {
+    if (!key!.startsWith('groups/')) return;
+    test.leader = '';
+    throw new KvError('unknown', 'lost');
+  };
+  expect(await test.codeOf(commitIn(test, 9))).toBe('unknown');
+  test.beforeWrite = () => {};
+  test.elect();
+  await test.end(producer, 'commit');
+  expect(await test.offsets()).toEqual([5, 5]);
+});
+
+it.each([
+  ['earlier', 'commit', 3],
+  ['later', 'commit', 3],
+  ['later', 'abort', 5],
+] as const)('of two transactions, the %s ends first, and the later with %s: %i', async (first, outcome, offset) => {
+  const { test, producer: earlier } = await withPending();
+  const later = await test.begin('other');
+  await test.addOffsets(later, 3);
+  test.elect();
+  if (first === 'earlier') await test.end(earlier, 'commit');
+  await test.end(later, outcome);
+  test.elect();
+  await test.end(earlier, 'commit');
+  expect(await test.offsets()).toEqual([offset, offset]);
+});
+
 it('counts a group with pending cursors as in use', async () => {
   const { test, producer } = await withPending();
   const { groups } = test;
