@@ -50,7 +50,7 @@ export class Application {
     const client = new ClientWorld(this.process, components);
     this.process.isForwarded = world.random.chance(0.35);
     const shared: GroupComponents = {
-      onBegun: (member, { logId }) => history.lanesOf(logId)?.begun(member, this.lanes?.by ?? 'log'),
+      onBegun: (member, { logId }, sought) => history.lanesOf(logId)?.begun(member, this.lanes?.by ?? 'log', sought),
       world: client,
       syncs: new GroupSyncs(client),
       turns: new ReadTurns(client.clock),
@@ -102,7 +102,6 @@ export class Application {
           error: ({ message, offset }) => {
             const log = / of (\S+) has been running/.exec(message)?.[1];
             if (log !== undefined && offset === hangOffset) this.reported.add(log);
-            if (message.startsWith('the seek')) this.#history.seekDropped(this.members[0]!, offset!);
             this.#noteDoubts(message);
           },
         },

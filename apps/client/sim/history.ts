@@ -94,10 +94,6 @@ export class History {
     this.lanesOf(logId)?.sought(member, offset);
   }
 
-  seekDropped(member: string, offset: number): void {
-    for (const lanes of this.#lanes.values()) lanes.seekDropped(member, offset);
-  }
-
   /** A member's sync has arrived at a coordinator. */
   reported(member: string, logs: readonly groupsV1.HeldLog[]): void {
     for (const { logId, epoch, cursor } of logs) {

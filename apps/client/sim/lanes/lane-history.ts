@@ -68,8 +68,6 @@ export class LaneHistory {
   readonly #handedOver: Map<number, Knowledge> = new Map();
   /** By slot. */
   readonly #released: Map<number, Knowledge> = new Map();
-  /** The offsets that members want while they have only a share. */
-  readonly #seeks: Map<string, number> = new Map();
   #stored: StoredCursor | undefined;
   /** The records after the cursor that the stored progress calls finished. */
   #claimed: readonly number[] = [];
@@ -105,8 +103,8 @@ export class LaneHistory {
     this.#with.sometimes.reached('an upgrade let an owner store progress');
   }
 
-  /** A member begins to work on its last assignment. */
-  begun(member: string, by: LaneKind): void {
+  /** A member begins to work on its last assignment, and may continue a seek there. */
+  begun(member: string, by: LaneKind, soughtOffset: number | undefined): void {
     const assigned = this.#assignments.get(member)!;
     const { epoch, cursor, progress, slots = allSlots } = assigned;
     const firstOffset = Number(cursor);
@@ -122,21 +120,13 @@ export class LaneHistory {
     if (former?.fronts !== undefined) this.#with.sometimes.reached('shares with different fronts were joined');
     this.#owners.set(member, owner);
     this.#noted(owner, assigned);
-    if (this.#seeks.has(member)) this.sought(member, this.#seeks.get(member)!);
-  }
-
-  /** The member has said that its seek had no effect. */
-  seekDropped(member: string, offset: number): void {
-    if (this.#seeks.get(member) === offset) this.#seeks.delete(member);
+    if (soughtOffset !== undefined) this.sought(member, soughtOffset);
   }
 
   sought(member: string, offset: number): void {
     const owner = this.#owners.get(member)!;
-    if (owner.slots !== allSlots || owner.isOrderly !== undefined) {
-      this.#seeks.set(member, offset);
-      return;
-    }
-    this.#seeks.delete(member);
+    // Such a seek waits for a later assignment.
+    if (owner.slots !== allSlots || owner.isOrderly !== undefined) return;
     this.#with.onSought(offset);
     owner.listed = [];
     owner.firstOffset = offset;

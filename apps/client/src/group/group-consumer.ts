@@ -58,7 +58,7 @@ export interface GroupComponents {
   readonly turns: ReadTurns;
   readonly observerOf?: ((group: string) => ConsumerObserver) | undefined;
   /** For the simulation, because `on.assigned` leaves out the changes of a share. */
-  readonly onBegun?: (member: string, assigned: groupsV1.AssignedLog) => void;
+  readonly onBegun?: (member: string, assigned: groupsV1.AssignedLog, soughtOffset: number | undefined) => void;
   readonly unknownOptions?: OptionWarnings | undefined;
   /** The codec for the results of `transform`. Default: that of the target. */
   readonly outputCodecOf?: <U>(target: TransformTarget<U>) => TransformTarget<U>['codec'];
@@ -110,7 +110,10 @@ export class GroupConsumer<T> implements Consumer<T> {
     // Lanes get the other half.
     this.#budget = new ReadBudget(lanes === undefined ? prefetchBytes : prefetchBytes / 2);
     this.#handlerLimit = maxHandlers === undefined ? undefined : new HandlerLimit(maxHandlers, components.world.clock);
-    this.#workers = new LogWorkers(lanes?.running ?? 1, { clock: components.world.clock, events: this.#events });
+    this.#workers = new LogWorkers(
+      { runningMax: lanes?.running ?? 1, isSharing: lanes?.isShared === true },
+      { clock: components.world.clock, events: this.#events },
+    );
     this.memberId = Buffer.from(components.world.random.bytes(16)).toString('hex');
   }
 
@@ -253,7 +256,7 @@ export class GroupConsumer<T> implements Consumer<T> {
     }
     if (worker === undefined) throw invalid(`this consumer does not have the log ${inspect(log)}: see \`logs\``);
     this.#member!.stopSharing();
-    this.#workers.seek(worker, offset);
+    this.#workers.seek(worker, { offset, hasBegun: false });
   }
 
   close(): Promise<void> {
@@ -357,8 +360,8 @@ export class GroupConsumer<T> implements Consumer<T> {
   }
 
   #begin(assigned: groupsV1.AssignedLog, use: Use): LogWorker {
-    this.#with.onBegun?.(this.memberId, assigned);
     const worker = this.#workers.begin(assigned, (partners) => this.#workerFor(assigned, partners, use));
+    this.#with.onBegun?.(this.memberId, assigned, worker.unfinishedSeek?.offset);
     if (assigned.replay === undefined) this.#events.delayed(assigned, 'delayMs', this.#settings.delayMs);
     if (assigned.skipped > 0n) this.#skipped(assigned, Number(assigned.skipped));
     return worker;

@@ -52,6 +52,14 @@ export interface Partners {
   readonly limit: HandlerLimit;
 }
 
+/** What is left of a seek. */
+export interface UnfinishedSeek {
+  /** Where it continues. */
+  readonly offset: number;
+  /** Whether it has repeated some records. */
+  readonly hasBegun: boolean;
+}
+
 export interface LogWorkerComponents extends ProgressSavesComponents {
   readonly limits: HandlerLimits & { readonly delayMs: number; readonly retryMs: { readonly max: number } };
   /** Shared by all logs of the consumer. */
@@ -121,6 +129,8 @@ export class LogWorker implements LogWork {
   /** Where to continue once no handler is running. */
   #soughtOffset: number | undefined;
   #unreachedOffset: number | undefined;
+  /** The offsets that seeks repeat. The saved cursor may be at their end, and never moves back. */
+  #repeated = { start: 0, end: 0 };
 
   constructor(assigned: groupsV1.AssignedLog, isPaused: boolean, components: LogWorkerComponents) {
     this.assigned = assigned;
@@ -197,9 +207,12 @@ export class LogWorker implements LogWork {
     return this.processor.progress !== undefined;
   }
 
-  /** The target of the last seek, until the cursor has moved there. */
-  get unreachedOffset(): number | undefined {
-    return this.#soughtOffset ?? this.#unreachedOffset;
+  /** The part of the last seek that a next owner would not do. */
+  get unfinishedSeek(): UnfinishedSeek | undefined {
+    const unreached = this.#soughtOffset ?? this.#unreachedOffset;
+    if (unreached !== undefined) return { offset: unreached, hasBegun: false };
+    const { start, end } = this.#repeated;
+    return this.cursor < end ? { offset: this.cursor, hasBegun: this.cursor > start } : undefined;
   }
 
   /** Whether the cursor is final. */
@@ -545,6 +558,7 @@ export class LogWorker implements LogWork {
     const offset = this.#unreachedOffset;
     if (offset === undefined || this.#isLost || offset > Math.max(this.cursor, this.feed.ahead.endOffset ?? 0)) return;
     this.letters.sought(this.cursor, offset);
+    this.#repeated = { start: offset, end: Math.max(this.#repeated.end, this.cursor) };
     this.position.offset = offset;
     this.#unreachedOffset = undefined;
   }

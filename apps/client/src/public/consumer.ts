@@ -310,7 +310,8 @@ export interface Consumer<T> extends AsyncIterable<ConsumedRecord<T>> {
   /**
    * Continues at another offset of a log, once its running handlers have ended. Only this consumer
    * moves back: the saved cursor does not. To move a group back, use `commitlog group reset`. If
-   * the consumer loses the log before it gets there, `on.error` or a process warning says so.
+   * the consumer gives up the log before it gets there, or before it has repeated all records,
+   * `on.error` or a process warning says so.
    *
    * A consumer that has called this takes only whole logs, as with `shared: false`.
    *

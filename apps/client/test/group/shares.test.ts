@@ -1,5 +1,5 @@
 import { sleep } from '@commitlog/runtime';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { type Consumer, giveUp, retryLater, type WorkerSettings } from '../../src/index.js';
 import { clusterWith } from './virtual-cluster.js';
 
@@ -158,6 +158,110 @@ test.each([0, 1])('a seek by worker %i repeats the records of all keys', async (
   workers[at]!.consumer.seek('in/0', 10);
   await world.pass(4000);
   expect([ascending(done.slice(40)), errors]).toEqual([[...Array(40).keys()].slice(10), []]);
+});
+
+/** The only worker has finished 40 records. Each takes 100 ms when it comes again. */
+async function beforeSeek(settings: Partial<WorkerSettings<string>> = {}) {
+  const jobs = queue(keysOf(40));
+  const handler: Handler = () => jobs.done.length >= 40 && jobs.work(100);
+  const { consumer } = jobs.join(handler, settings);
+  await jobs.world.pass(3000);
+  return { ...jobs, consumer, repeated: () => [...new Set(ascending(jobs.done.slice(40)))] };
+}
+
+test.each([
+  ['back', 10],
+  ['ahead', 45],
+])('a seek %s survives if its worker is being released for a second one', async (_, offset) => {
+  const { world, add, done, errors, join, work } = queue(keysOf(40));
+  const { consumer, client } = join((record) => record.offset === 39 && done.length < 40 && work(5000));
+  await world.pass(3000);
+  const sync = client.sync.bind(client);
+  const spy = vi.spyOn(client, 'sync').mockImplementation(async (...call) => {
+    const answer = await sync(...call);
+    if (answer.members[0]!.logs.length > 0) return answer;
+    // The answer asks the log back. The seek comes before the worker may keep its job.
+    spy.mockRestore();
+    world.clock.after(1, () => {
+      consumer.seek('in/0', offset);
+      add(keysOf(10));
+    });
+    return answer;
+  });
+  join();
+  await world.pass(8000);
+  expect([ascending(done.slice(40)), errors]).toEqual([[...Array(50).keys()].slice(offset), []]);
+});
+
+test('a seek continues if the answer to an earlier call asks the log back', async () => {
+  const { world, done, errors, join, work } = queue(keysOf(40));
+  const { consumer, client } = join(() => done.length >= 40 && work(100));
+  await world.pass(3000);
+  const sync = client.sync.bind(client);
+  const spy = vi.spyOn(client, 'sync').mockImplementation(async (...call) => {
+    const answer = await sync(...call);
+    if (answer.members[0]!.logs.length > 0) return answer;
+    spy.mockRestore();
+    consumer.seek('in/0', 10);
+    await work(250);
+    return answer;
+  });
+  join();
+  await world.pass(8000);
+  expect([ascending(done.slice(40)), errors]).toEqual([[...Array(40).keys()].slice(10), []]);
+});
+
+test.each(['key', 1] as const)(
+  'a closing worker with concurrency %s reports the rest of a seek',
+  async (concurrency) => {
+    const { world, done, errors, consumer } = await beforeSeek({ concurrency });
+    consumer.pause();
+    consumer.seek('in/0', 10);
+    await world.pass(1000);
+    void consumer.close();
+    await world.pass(1000);
+    expect(done).toHaveLength(40);
+    expect(errors).toEqual([expect.stringContaining('the seek to offset 10 of "in/0" had no effect')]);
+  },
+);
+
+test('a worker that closes while it repeats records says where it has stopped', async () => {
+  const { world, errors, consumer, repeated } = await beforeSeek();
+  consumer.seek('in/0', 10);
+  await world.pass(250);
+  void consumer.close();
+  await world.pass(1000);
+  expect(errors).toEqual([expect.stringContaining(`has stopped at offset ${repeated().at(-1)! + 1}:`)]);
+});
+
+test('a worker that has repeated all records closes without a warning', async () => {
+  const { world, errors, consumer, repeated } = await beforeSeek();
+  consumer.seek('in/0', 10);
+  await world.pass(2000);
+  void consumer.close();
+  await world.pass(1000);
+  expect([repeated().length, errors]).toEqual([30, []]);
+});
+
+test('a reset replaces a seek that waits for all keys', async () => {
+  const { world, coordinators, add, done, errors, join, work } = queue(keysOf(40));
+  let seeker: Consumer<string> | undefined;
+  const workers = [0, 1].map((at) =>
+    join(({ offset }) => {
+      if (offset < 40 || seeker !== undefined) return;
+      seeker = workers[at]!.consumer;
+      return work(5000);
+    }),
+  );
+  await world.pass(2000);
+  add(['long']);
+  await world.pass(1000);
+  seeker!.seek('in/0', 30);
+  await world.pass(1000);
+  void coordinators.reset({ group: 'g', logs: [], to: { $case: 'offset', value: 10n }, isDryRun: false });
+  await world.pass(10_000);
+  expect([...new Set(ascending(done.slice(40)))]).toEqual([...Array(41).keys()].slice(10));
+  expect(errors).toEqual([expect.stringContaining('the seek to offset 30 of "in/0" had no effect')]);
 });
 
 test.each([
