@@ -3,7 +3,7 @@ import type { Features } from '@commitlog/api/peer';
 import type { CatalogLog } from '@commitlog/catalog';
 import { isTombstone, recordsFrom } from '@commitlog/record';
 import type { ServedLog } from '@commitlog/replicated-log';
-import { bufferOf, type Clock, hasErrorCode } from '@commitlog/runtime';
+import { bufferOf, hasErrorCode } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';
 import type { FoundStrayKeys, StrayKeySearch } from '../calls/read-types.js';
 import { needsUpgrade } from '../routing/errors.js';
@@ -13,13 +13,12 @@ import { readReplica } from './replica-reads.js';
 export interface StrayKeysComponents {
   readonly router: Pick<LogRouter, 'lead'>;
   readonly features: Features;
-  readonly clock: Clock;
 }
 
 const keysMax = 10_000;
 /** A call ends after this many bytes, so it needs little time in a partition of any size. */
 const partBytes = 2 * 1024 * 1024;
-const readOptions = { linearizable: true, decompresses: true, maxBytes: 256 * 1024 } as const;
+const readOptions = { decompresses: true, maxBytes: 256 * 1024 } as const;
 
 /**
  * Finds stray keys: those that a producer with another partitioner has written to a partition which
@@ -51,7 +50,7 @@ export class StrayKeys {
     replica: ServedLog,
     isStray: (key: Buffer) => boolean,
     { keys, fromOffset }: StrayKeySearch,
-    { signal, deadlineMs }: Caller,
+    { signal }: Caller,
   ): Promise<FoundStrayKeys> {
     const positions = new Map(keys.map((key, at) => [bufferOf(key).toString('latin1'), at]));
     const hasValue = new Map<number, boolean>();
@@ -67,21 +66,22 @@ export class StrayKeys {
     const beginsClean = offset === cleanEnd();
     let readBytes = 0;
     try {
-      for await (const slice of readReplica(
-        replica,
-        { ...readOptions, from: { offset } },
-        { signal, stalls: undefined, deadline: { deadlineMs, clock: this.#with.clock } },
-      )) {
-        for (const record of recordsFrom(slice.bytes, offset)) {
-          if (record.key === undefined || !isStray(record.key)) continue;
-          hasStrays ||= !isTombstone(record);
-          const position = positions.get(record.key.toString('latin1'));
-          if (position !== undefined) hasValue.set(position, !isTombstone(record));
+      // The search waits for no transaction. After the stable end it counts only values, because a
+      // tombstone there may be aborted.
+      for (const uncommitted of offset < replica.stableEndOffset ? [false, true] : [true]) {
+        const options = { ...readOptions, from: { offset }, uncommitted, linearizable: uncommitted };
+        for await (const slice of readReplica(replica, options, { signal, stalls: undefined })) {
+          for (const record of recordsFrom(slice.bytes, offset)) {
+            if (record.key === undefined || !isStray(record.key) || (uncommitted && isTombstone(record))) continue;
+            hasStrays ||= !isTombstone(record);
+            const position = positions.get(record.key.toString('latin1'));
+            if (position !== undefined) hasValue.set(position, !isTombstone(record));
+          }
+          offset = slice.nextOffset;
+          if (beginsClean && !hasStrays) this.#cleanEnds.set(replica, Math.max(offset, cleanEnd()));
+          readBytes += slice.bytes.length;
+          if (readBytes >= partBytes) return answer(offset);
         }
-        offset = slice.nextOffset;
-        if (beginsClean && !hasStrays) this.#cleanEnds.set(replica, Math.max(offset, cleanEnd()));
-        readBytes += slice.bytes.length;
-        if (readBytes >= partBytes) return answer(offset);
       }
     } catch (error) {
       // A trim has overtaken the search.
