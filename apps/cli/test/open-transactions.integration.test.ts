@@ -3,9 +3,9 @@
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Agent, createTestCluster, type TestCluster } from '@commitlog/agent';
-import { ApiChannel, ChannelCredentials, logV1 } from '@commitlog/api';
+import { ApiChannel, ChannelCredentials, logV1, partitionOf } from '@commitlog/api';
 import { type Commitlog, connect, type LogSettings, text } from '@commitlog/client';
-import { encodeBatch, encodeControlBatch, recordsFrom } from '@commitlog/record';
+import { encodeBatch, encodeControlBatch, nullHeader, recordsFrom } from '@commitlog/record';
 import { nodeClock } from '@commitlog/runtime/node';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { newPlace } from './backup-places.js';
@@ -47,8 +47,10 @@ async function transactionIn(name: string, agent: Agent) {
   let baseSequence = 0;
   return {
     mark: (kind: Kind, { node } = agent) => node.broker.mark({ name, id }, { ...transaction, kind }, signal),
-    append: async (value: string, by = agent, subject?: string) => {
-      const record = { key: Buffer.from('k'), value: Buffer.from(value), time: 2000 };
+    append: async (value: string | null, by = agent, subject?: string) => {
+      const content =
+        value === null ? { value: Buffer.alloc(0), headers: [{ key: nullHeader }] } : { value: Buffer.from(value) };
+      const record = { key: Buffer.from('k'), ...content, time: 2000 };
       const batch = encodeBatch([record], { producerId, producerEpoch: 0, baseSequence });
       const options = { registersProducer: true, isTransactional: true };
       const { baseOffset } = await sessionOf(by, subject).append({ log: name }, batch, options);
@@ -440,6 +442,66 @@ it('`log info`, `log trim` and `log compact` name the transaction, and `cluster 
   expect(compacted).toMatchObject({ status: 0, err: expect.stringMatching(named) });
   expect(await valuesOf(node, 'keys')).toEqual(['before', 'behind']);
   expect((await run('log info keys')).out).not.toContain('stable end');
+});
+
+it('`log compact` begins in all partitions at once, and waits for no later transaction', async () => {
+  const node = await connectedTo(agents()[0]!);
+  await node.client.logs.create('wide', { compact: true, partitions: 9, replicas: 1 });
+  const partitions = Array.from({ length: 9 }, (_, at) => `wide/${at}`);
+  const begin = async (name: string, value: string) => {
+    const transaction = await transactionIn(name, node.agent);
+    await transaction.mark('begin');
+    await transaction.append(value);
+    return transaction;
+  };
+  const inAll = <T>(work: (name: string) => Promise<T>) => Promise.all(partitions.map(work));
+  for (const value of ['old', 'new']) await inAll(async (name) => (await begin(name, value)).mark('commit'));
+  const open = await inAll((name) => begin(name, 'open'));
+  const compacting = typed(['log', 'compact', 'wide'], node);
+  const stable = () =>
+    inAll(async (name) =>
+      (await all(node.client.log(name).read({ consistency: 'committed' }))).map(({ value }) => value),
+    );
+  await expect.poll(stable, patiently).toEqual(partitions.map(() => ['new']));
+  await inAll((name) => begin(name, 'later'));
+  await Promise.all(open.map(({ mark }) => mark('commit')));
+  expect(await compacting).toMatchObject({ status: 0 });
+  await expect.poll(stable, patiently).toEqual(partitions.map(() => ['open']));
+});
+
+it('a compaction that a transaction divides reports what both runs have removed', async () => {
+  const node = await connectedTo(agents()[0]!);
+  await node.client.logs.create('divided', { compact: true });
+  await node.client.log('divided').appendBatch(['1', '2', '3'].map((value) => ({ key: 'k', value })));
+  const { mark, append } = await transactionIn('divided', node.agent);
+  await mark('begin');
+  await append('4');
+  let commit: Promise<void> | undefined;
+  const compacted = await node.client.logs.compact('divided', {
+    onProgress: (_, { blockedBy }) => {
+      if (blockedBy !== undefined) commit ??= mark('commit');
+    },
+  });
+  await commit;
+  expect(compacted).toMatchObject([{ run: { recordsBefore: 4, recordsAfter: 1 } }]);
+});
+
+it.each([
+  ['value', 'commit'],
+  [null, 'abort'],
+] as const)('a deletion passes an open %s of its key in another partition, before the %s', async (value, kind) => {
+  const node = await connectedTo(agents()[0]!);
+  const name = `strays-${kind}`;
+  await node.client.logs.create(name, { compact: true, partitions: 2, replicas: 1 });
+  const stray = `${name}/${1 - partitionOf(Buffer.from('k'), { count: 2, hash: 'crc32' })}`;
+  const earlier = encodeBatch([{ key: Buffer.from('k'), value: Buffer.from('earlier') }]);
+  if (value === null) await sessionOf(node.agent).append({ log: stray }, earlier);
+  const { mark, append } = await transactionIn(stray, node.agent);
+  await mark('begin');
+  await append(value);
+  expect(await typed(['produce', '--log', name, '--key', 'k', '--tombstone'], node)).toMatchObject({ status: 0 });
+  await mark(kind);
+  expect(await node.client.lookup(stray, 'k')).toBeUndefined();
 });
 
 describe('a backup', () => {

@@ -241,8 +241,8 @@ export class LogAdministration {
         if (replica.compactionStatus === undefined) {
           throw new ApiError('NO_LEADER', `the replicas of "${log}" still prepare for compaction: try again`);
         }
-        const run = await withApiErrors(replica.compact(since));
-        return { ...run, logId, blockedBy: run.isDone ? undefined : blockingOf(replica) };
+        const { isBlocked, ...run } = await withApiErrors(replica.compact(since));
+        return { ...run, logId, blockedBy: isBlocked ? blockingOf(replica) : undefined };
       },
       there: (peer) => peer.compact({ ...call, log }, options),
       empty: (found) => ({ logId: compactedId(found), since: 0, isDone: true }),

@@ -24,6 +24,7 @@ export function logCompactCommand(parent: Command, invocation: Invocation): void
       'after',
       `
 The nodes also compact by themselves, at least every 12 hours. --deadline limits each request, not the whole run. Ctrl-C ends only the wait.
+The records before an open transaction are compacted at once, and the rest when it has ended.
 
 Example, which erases one customer:
   commitlog produce --log customers --key ada --tombstone &&
@@ -49,10 +50,12 @@ function showOn(
   { world }: Invocation,
 ): NonNullable<CompactOptions['onProgress']> {
   let done = 0;
-  const blocked = new Set<string>();
+  const named = new Set<string>();
   return (log, { running, isDone, blockedBy }) => {
-    if (blockedBy !== undefined && !blocked.has(log) && (running?.phase ?? 'waiting') === 'waiting') {
-      blocked.add(log);
+    // One transaction may hold back all partitions, and a producer uses its id again.
+    const transaction = `${blockedBy?.id} ${blockedBy?.deadlineMs}`;
+    if (blockedBy !== undefined && !named.has(transaction) && (running?.phase ?? 'waiting') === 'waiting') {
+      named.add(transaction);
       progress.end();
       world.err.write(`commitlog: the compaction of "${log}" waits: ${blockingText(blockedBy)}\n`);
     }

@@ -1,11 +1,11 @@
-import { inspect } from 'node:util';
+import { inspect, isDeepStrictEqual } from 'node:util';
 import { decodeBlocking } from '@commitlog/api/client';
-import { Backoff, sleep, untilAborted } from '@commitlog/runtime';
+import { Backoff, sleep, TaskLimit, untilAborted } from '@commitlog/runtime';
 import { askAnyServer } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
 import { aborted, invalid } from '../failures.js';
-import type { CompactedLog, CompactOptions, LogDescription, LogDetails } from '../public/logs.js';
+import type { CompactedLog, CompactionRun, CompactOptions, LogDescription, LogDetails } from '../public/logs.js';
 import { requireSignal } from '../public/options.js';
 import { compactionStatusOf } from './log-messages.js';
 import { partitionMissing } from './partitions-client.js';
@@ -15,10 +15,18 @@ interface CompactionComponents {
   readonly describe: () => Promise<LogDetails>;
 }
 
-/** Number of partitions that are compacted at a time. Each server runs only one of them. */
-const runsMax = 8;
-/** The first and the longest time between two questions about a run. */
-const askEveryMs = { first: 20, max: 500 };
+/** What the partitions of one call share. */
+interface Call {
+  readonly onProgress: CompactOptions['onProgress'];
+  readonly signal: AbortSignal;
+  readonly requests: TaskLimit;
+  readonly pauseMsMax: number;
+}
+
+/** Number of requests in flight. */
+const requestsMax = 8;
+/** The pause between two questions about a run. Its limit grows with the number of partitions. */
+const pauseMs = { first: 20, max: 500, perPartition: 5 };
 
 /** Compacts a log or all its partitions, and waits for the runs. @throws CommitlogError */
 export async function compactLogs(
@@ -32,13 +40,10 @@ export async function compactLogs(
   const ended = new AbortController();
   try {
     const logs = logsOf(await untilAborted(describe(), signal));
-    const results: CompactedLog[] = [];
-    const waiting = logs.entries();
-    const work = async (): Promise<void> => {
-      for (const [at, log] of waiting) results[at] = await compactLog(log, onProgress, ended.signal, scope);
-    };
-    await untilAborted(Promise.all(Array.from({ length: runsMax }, work)), signal);
-    return results;
+    const pauseMsMax = Math.max(pauseMs.max, pauseMs.perPartition * logs.length);
+    const call = { onProgress, signal: ended.signal, requests: new TaskLimit(requestsMax), pauseMsMax };
+    // All at once, because a partition that is asked later would wait for later transactions.
+    return await untilAborted(Promise.all(logs.map((log) => compactLog(log, call, scope))), signal);
   } catch (error) {
     throw signal?.aborted ? aborted(signal) : error;
   } finally {
@@ -61,28 +66,43 @@ function logsOf(log: LogDetails): readonly LogDescription[] {
 /** Each request names the end that the first one has found, so a new leader continues the work. */
 async function compactLog(
   { name: log, id: logId }: LogDescription,
-  onProgress: CompactOptions['onProgress'],
-  signal: AbortSignal,
+  { onProgress, signal, requests, pauseMsMax }: Call,
   scope: LogScope,
 ): Promise<CompactedLog> {
   const { clock, random } = scope.components;
-  const backoff = new Backoff(random, askEveryMs);
+  const backoff = new Backoff(random, { first: pauseMs.first, max: pauseMsMax });
+  let last: CompactionRun | undefined;
+  /** What the runs since the first answer have done. */
+  let run: CompactionRun | undefined;
   for (let since: bigint | undefined; ; ) {
-    signal.throwIfAborted();
     const request = { log, logId, since };
-    const response = await askAnyServer(scope, (how) => scope.logs.compactLog(request, how), {
-      feature: 'compact logs',
+    const response = await requests.run(() => {
+      signal.throwIfAborted();
+      return askAnyServer(scope, (how) => scope.logs.compactLog(request, how), { feature: 'compact logs' });
     });
     signal.throwIfAborted();
     const { isDone, blockedBy } = response;
     const status = compactionStatusOf(response.status);
     onProgress?.(log, { ...status, isDone, ...(blockedBy && { blockedBy: decodeBlocking(blockedBy) }) });
-    // Only an empty log is done at once. Its last run is from before this call.
-    if (isDone) return { log, ...(since !== undefined && status.last && { run: status.last }) };
+    // The run in the first answer is from before this call.
+    if (since !== undefined && status.last && !isDeepStrictEqual(status.last, last)) run = joined(run, status.last);
+    last = status.last;
+    if (isDone) return { log, ...(run && { run }) };
     if (status.problem !== undefined && status.running === undefined) {
       throw new CommitlogError('COMPACTION_FAILED', `cannot compact "${log}": ${status.problem}`, { retryable: true });
     }
     since = response.since;
     await sleep(backoff.nextMs(), clock, signal);
   }
+}
+
+/** Two successive runs as one. The later one has read what the earlier one has kept. */
+function joined(earlier: CompactionRun | undefined, later: CompactionRun): CompactionRun {
+  if (earlier === undefined) return later;
+  return {
+    ...later,
+    durationMs: earlier.durationMs + later.durationMs,
+    recordsBefore: later.recordsBefore + earlier.recordsBefore - earlier.recordsAfter,
+    bytesBefore: later.bytesBefore + earlier.bytesBefore - earlier.bytesAfter,
+  };
 }

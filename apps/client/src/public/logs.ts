@@ -73,8 +73,8 @@ export interface CompactOptions {
   /** Ends the wait with `ABORTED`. Runs that have begun continue. */
   readonly signal?: AbortSignal | undefined;
   /**
-   * Called with each answer about the log or a partition. In its last one, `isDone` is true. A run
-   * waits for `blockedBy` if that transaction was open at the call.
+   * Called with each answer about the log or a partition. In its last one, `isDone` is true.
+   * `blockedBy` is an open transaction for which the rest of the compaction waits.
    */
   readonly onProgress?: (
     log: string,
@@ -85,7 +85,7 @@ export interface CompactOptions {
 /** A log or a partition that was just compacted. */
 export interface CompactedLog {
   readonly log: string;
-  /** Absent if it has no records. */
+  /** Absent if it has no records. If a transaction has divided the work, both runs count as one. */
   readonly run?: CompactionRun;
 }
 

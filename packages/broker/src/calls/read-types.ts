@@ -179,7 +179,7 @@ export interface Compacting extends CompactionStatus {
   readonly since: number;
   /** Whether a run has compacted all records that the log had at the first call. */
   readonly isDone: boolean;
-  /** Only without `isDone`. A run waits for this transaction if it was open at the first call. */
+  /** The rest of the compaction waits for this transaction. */
   readonly blockedBy?: BlockingTransaction | undefined;
 }
 

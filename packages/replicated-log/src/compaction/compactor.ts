@@ -79,6 +79,8 @@ export interface CompactionProgress extends CompactionStatus {
   readonly since: number;
   /** Whether everything that was committed before the first call is compacted. */
   readonly isDone: boolean;
+  /** @internal Whether the rest waits for the transaction at the stable end. */
+  readonly isBlocked?: boolean;
 }
 
 export interface CompactorComponents
@@ -217,7 +219,7 @@ export class Compactor implements Reliever {
     if (since === undefined || index > this.#requested) this.#job.forgetFailure();
     this.#requested = Math.max(this.#requested, index);
     if (this.#job.failure === undefined && !this.#job.isActive) this.#job.wake();
-    return { ...this.status, since: index, isDone: false };
+    return { ...this.status, since: index, isDone: false, isBlocked: !this.#job.isActive && !this.#isRequested };
   }
 
   /** A log can fill its disk between two checks. */
@@ -244,9 +246,12 @@ export class Compactor implements Reliever {
     return group.isLeader && !this.#isEmpty && node?.policy() !== undefined;
   }
 
+  /**
+   * An open transaction causes at most one further run. The next is possible only when the stable
+   * end has passed the copies of that one, and these follow the request.
+   */
   get #isRequested(): boolean {
-    // A run before the end of an open transaction could not fulfil the request.
-    return !this.#isCompactedThrough(this.#requested) && this.#with.state.stableEnd.index >= this.#requested;
+    return !this.#isCompactedThrough(this.#requested) && this.#schedule.isPossible(this.#with.state.stableEnd);
   }
 
   get #isEmpty(): boolean {

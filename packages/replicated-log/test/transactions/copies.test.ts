@@ -19,7 +19,7 @@ test('a compaction lets neither aborted nor open records replace a value', async
   const { since } = await logs.settled(log.compact());
   await logs.pass(500);
   expect(await logs.settled(log.compact(since))).toMatchObject({ isDone: false, running: { phase: 'waiting' } });
-  expect(logs.runs).toEqual([]);
+  expect(logs.runs).toEqual(['done']);
   await a.mark('abort');
   expect(await logs.compact()).toMatchObject({ isDone: true });
   expect(await logs.served({ uncommitted: true })).toBe('1:k=2 4:m=1');

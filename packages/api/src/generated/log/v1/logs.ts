@@ -532,7 +532,7 @@ export interface CompactLogResponse {
   /** A run has compacted all records that the log had at the first call, or the log is empty. */
   isDone: boolean;
   logId: string;
-  /** Only without `is_done`. A run waits for this transaction if it was open at the first call. */
+  /** The rest of the compaction waits for this transaction. */
   blockedBy?: BlockingTransaction | undefined;
 }
 
