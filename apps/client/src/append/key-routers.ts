@@ -5,19 +5,26 @@ import { closed } from '../failures.js';
 import { hasGrownFrom, KeyRouter } from './key-router.js';
 import type { Sender } from './sender.js';
 
+/** How routers reach the partitions, by their names. */
+export interface RouterPartitions {
+  /** The sender for appends without a producer. */
+  readonly senderOf: (log: string, partitioning: Partitioning) => Sender;
+  /** See {@link Sender.doubtProducer}. */
+  readonly doubtProducers: (log: string) => void;
+}
+
 /** The routers of one client. */
 export class KeyRouters {
-  readonly #senderOf: (log: string, partitioning: Partitioning) => Sender;
+  readonly #partitions: RouterPartitions;
   /** Those of producers and tables. */
   readonly #added: Set<KeyRouter> = new Set();
   /** Each stays while a handle or a sender refers to it. */
   readonly #shared: ByName<KeyRouter>;
   readonly #logIds: WeakMap<KeyRouter, string | undefined> = new WeakMap();
 
-  /** @param senderOf the sender for appends without a producer */
-  constructor(shared: ByName<KeyRouter>, senderOf: (log: string, partitioning: Partitioning) => Sender) {
+  constructor(shared: ByName<KeyRouter>, partitions: RouterPartitions) {
     this.#shared = shared;
-    this.#senderOf = senderOf;
+    this.#partitions = partitions;
   }
 
   /** The router that all handles of a partitioned log share, so that they keep one order. */
@@ -26,6 +33,9 @@ export class KeyRouters {
     const knownId = known && this.#logIds.get(known);
     // With the same id, a refusal has told of a growth since the description.
     const isSame = known && (hasGrownFrom(known.partitioning, partitioning) || (id !== undefined && id === knownId));
+    // Another log has the name now. It may get some of these partitions only by a later growth.
+    const formerCount = known !== undefined && id !== knownId ? known.partitioning.count : 0;
+    for (let at = 0; at < formerCount; at += 1) this.#partitions.doubtProducers(partitionName(name, at));
     if (known !== undefined && !isSame) {
       const message = `"${name}" now has ${partitioning.count} partitions by ${partitioning.hash}: call \`partitioned\` again`;
       known.close(new CommitlogError('LOG_NOT_FOUND', message, { outcome: 'not-applied' }));
@@ -33,7 +43,7 @@ export class KeyRouters {
     }
     const router = isSame
       ? known
-      : new KeyRouter(partitioning, (at, now) => this.#senderOf(partitionName(name, at), now));
+      : new KeyRouter(partitioning, (at, now) => this.#partitions.senderOf(partitionName(name, at), now));
     router.forgetClosed();
     router.grown(partitioning);
     this.#shared.set(name, router);

@@ -283,6 +283,11 @@ export class Sender {
     this.#phase = 'ready';
   }
 
+  /** Opens an unnamed producer again before the next batch, because the log may not know it. */
+  doubtProducer(): void {
+    this.#seenMs = Number.NEGATIVE_INFINITY;
+  }
+
   /** Calls `watcher` once, when an append settles or the sender ends. */
   onProgress(watcher: () => void): void {
     this.#watchers.push(watcher);

@@ -398,6 +398,7 @@ function requirePartitioning(
   // The partition refuses the keys that have moved since.
   if (hasGrownFrom(expected, found)) return;
   const message = `expected "${log}" to be one of ${expected.count} partitions by ${expected.hash}, but it is now one of ${partitions} by ${hash}: call \`partitioned\` again`;
+  if (!hasGrownFrom(found, expected)) throw new ApiError('LOG_NOT_FOUND', message);
   // A growth may not have reached this partition yet.
-  throw new ApiError(hasGrownFrom(found, expected) ? 'UNAVAILABLE' : 'LOG_NOT_FOUND', message);
+  throw new ApiError('UNAVAILABLE', message, { metadata: { problem: 'fewer-partitions' } });
 }

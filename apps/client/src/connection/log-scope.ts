@@ -127,7 +127,10 @@ export class LogScope {
     this.keyOrder = first?.keyOrder ?? new KeyOrder();
     this.routers =
       first?.routers ??
-      new KeyRouters(weakMap(), (log, partitioning) => this.of(log).useAsPartition(partitioning).appends);
+      new KeyRouters(weakMap(), {
+        senderOf: (log, partitioning) => this.of(log).useAsPartition(partitioning).appends,
+        doubtProducers: (log) => this.#table.byName.get(log)?.doubtProducers(),
+      });
     this.connections = first?.connections ?? new Connections(init, components);
     this.#table = first === undefined ? new ScopeTable(weakMap(), backgroundClock) : first.#table;
     this.#state = this.#newState();
@@ -236,6 +239,12 @@ export class LogScope {
     if (!hasGrownFrom(state.directory.partitioning ?? partitioning, partitioning)) state.appends = undefined;
     state.directory.partitioning = partitioning;
     return this;
+  }
+
+  /** See {@link Sender.doubtProducer}. Does not wake the scope. */
+  doubtProducers(): void {
+    if (this.#state.isAwake) for (const sender of this.#state.senders.keys()) sender.doubtProducer();
+    else this.#state = { ...this.#state, progress: undefined };
   }
 
   /** The sender for appends without a producer. Only a router may keep it while it is idle. */

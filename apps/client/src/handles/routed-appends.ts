@@ -1,3 +1,4 @@
+import { ApiError } from '@commitlog/api/client';
 import type { RecordInput } from '@commitlog/record';
 import type { Appender, Handover } from '../append/handover.js';
 import type { LogScope } from '../connection/log-scope.js';
@@ -62,8 +63,9 @@ class RoutedAppends implements Appender {
   };
 
   /** The next append finds out what the name stands for now, and opens closed partitions again. */
-  readonly #failed = ({ code }: CommitlogError): void => {
-    const mayHaveChanged = code === 'LOG_NOT_FOUND' || code === 'CLOSED';
+  readonly #failed = ({ code, cause }: CommitlogError): void => {
+    const hasShrunk = cause instanceof ApiError && cause.metadata.problem === 'fewer-partitions';
+    const mayHaveChanged = code === 'LOG_NOT_FOUND' || code === 'CLOSED' || hasShrunk;
     if (mayHaveChanged && this.#scope.routedAppends === this) this.#scope.routedAppends = undefined;
     this.#settled();
   };

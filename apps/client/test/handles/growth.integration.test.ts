@@ -1,6 +1,7 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
-import { partitionOf } from '@commitlog/api/client';
+import { ApiError, partitionOf } from '@commitlog/api/client';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { Sender } from '../../src/append/sender.js';
 import { type Commitlog, connect, type LogRecord, text } from '../../src/index.js';
 
 let cluster: TestCluster;
@@ -113,6 +114,37 @@ test('transform writes each result once and in order while its input and output 
   await results(3 * keys.length + 1);
   await Promise.all([consumer.close(), running]);
   expect(valuesByKey(await all(output.read()))).toEqual(keys.map((key) => (key === moving ? [0, 1, 2, 3] : [0, 1, 2])));
+});
+
+test('repeats an append to a new partition that an earlier log with this name also had', async () => {
+  const log = (await newClient()).log('replaced');
+  await admin.logs.create('replaced', { partitions: 1 });
+  await grow('replaced', 2);
+  await log.append('earlier', { key: moving });
+  await admin.logs.delete('replaced');
+  await expect(log.append('refused', { key: staying })).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+  await admin.logs.create('replaced', { partitions: 1 });
+  await log.append('first', { key: moving });
+  await grow('replaced', 2);
+  await vi.waitUntil(async () => (await log.partitioned('replaced')).partitions.length === 2, patience);
+
+  const answered = vi.spyOn(Sender.prototype, 'answered').mockImplementationOnce(function (this: Sender) {
+    this.broke(new ApiError('UNAVAILABLE', 'the connection broke'));
+  });
+  onTestFinished(() => answered.mockRestore());
+  await expect(log.append('second', { key: moving })).resolves.toMatchObject({ partition: 1, offset: 0 });
+});
+
+test('appends again after a log with fewer partitions has taken the name', async () => {
+  const log = (await newClient({ deadlineMs: 1000 })).log('shrunk');
+  const append = () => vi.waitFor(() => log.append('tea', { key: staying }), patience);
+  await admin.logs.create('shrunk', { partitions: 1 });
+  await grow('shrunk', 2);
+  await append();
+  await admin.logs.delete('shrunk');
+  await admin.logs.create('shrunk', { partitions: 1 });
+  await append();
+  expect(await all(admin.log('shrunk').read())).not.toEqual([]);
 });
 
 test('close waits for a record that needs a new partition', async () => {
