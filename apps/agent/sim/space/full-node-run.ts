@@ -15,7 +15,7 @@ interface Situation {
   readonly replicas: 1 | 3;
   /**
    * What the disk has left. With 1.2 MB, it is too full for the catalog but not for other logs, so
-   * its node keeps leading them.
+   * its node can keep leading them.
    */
   readonly freeBytes: 0 | 1_200_000;
   /** Whether the node restarts before the operator acts. */
@@ -150,6 +150,8 @@ export class FullNodeRun extends HealthyRun {
   async #fillDisk(): Promise<void> {
     const { disk } = this.#full;
     disk.capacityBytes = disk.usedBytes + this.#situation.freeBytes;
+    // The node keeps its leaderships, as it does when the other voters are full, too.
+    if (this.#situation.freeBytes > 0) this.#full.service!.logs.replicas.yieldLeaderships = () => {};
     await this.#until('a node notices a full disk', () => this.#full.service!.system.isFullFollower);
   }
 

@@ -1,18 +1,18 @@
 import { setImmediate } from 'node:timers/promises';
-import { logsV1 } from '@commitlog/api';
+import { logsV1, logV1 } from '@commitlog/api';
 import { Sometimes } from '@commitlog/simulation';
 import { runWorld, World } from '@commitlog/simulation/cluster';
 import { expect, it } from 'vitest';
 import { drawHealthyPlan, HealthyRun } from '../../sim/healthy-run.js';
 import type { SimulatedNode } from '../../sim/node.js';
 import { Writer } from '../../sim/operations/writer.js';
-import { randomOf } from '../../sim/plan.js';
+import { type Plan, randomOf } from '../../sim/plan.js';
 import { states } from '../../sim/states.js';
 
 const settings = { timeoutMs: 5000 };
 
 function ordersOn({ service }: SimulatedNode) {
-  return [...service!.logs.replicas.open()].find(([{ name }]) => name === 'orders')![1];
+  return [...service!.logs.replicas.open()].find(([{ name }]) => name === 'orders')?.[1];
 }
 
 /** Enough for the records of a log, but not for the entries of the catalog. */
@@ -25,11 +25,11 @@ class FullCatalogRun extends HealthyRun {
 
   protected async exercise(): Promise<void> {
     const { world, fleet } = this;
-    await this.form([new Writer('orders', 3, { world, fleet })]);
+    await this.form([new Writer('orders', 1, { world, fleet })]);
     const change = logsV1.ChangeLogRequest.fromPartial({ log: 'orders', retention: { maxAgeMs: 20_000n } });
     await this.untilAnswered(fleet.onAnyNode((to) => to.client(logsV1.LogsDefinition).changeLog(change, settings)));
     await world.pass(2000);
-    const leader = fleet.nodes.find((node) => ordersOn(node).member.isLeader)!;
+    const leader = fleet.nodes.find((node) => ordersOn(node)?.member.isLeader)!;
     nearlyFill(leader);
     await world.pass(5000);
     const create = logsV1.CreateLogRequest.fromPartial({ log: 'other' });
@@ -37,7 +37,7 @@ class FullCatalogRun extends HealthyRun {
     for (const node of fleet.nodes) if (node !== leader) nearlyFill(node);
     await world.pass(40_000);
     const applied = (node: SimulatedNode): number => node.service!.system.opened!.member.appliedIndex;
-    const { member, firstOffset } = ordersOn(leader);
+    const { member, firstOffset } = ordersOn(leader)!;
     this.result = {
       leads: member.isLeader,
       isBehind: fleet.nodes.some((node) => applied(node) > applied(leader)),
@@ -46,14 +46,43 @@ class FullCatalogRun extends HealthyRun {
   }
 }
 
-it('removes old records although the disk of their leader is too full to follow the catalog', async () => {
+class FullLeaderRun extends HealthyRun {
+  result: object | undefined;
+
+  protected async exercise(): Promise<void> {
+    const { world, fleet } = this;
+    await this.form([new Writer('orders', 3, { world, fleet })]);
+    const leader = fleet.nodes.find((node) => ordersOn(node)?.member.isLeader)!;
+    nearlyFill(leader);
+    await world.pass(5000);
+    const create = logsV1.CreateLogRequest.fromPartial({ log: 'other' });
+    await this.untilAnswered(fleet.onAnyNode((to) => to.client(logsV1.LogsDefinition).createLog(create, settings)));
+    const open = logV1.OpenProducerRequest.fromPartial({ log: 'orders', name: 'shop' });
+    await this.untilAnswered(fleet.onAnyNode((to) => to.client(logV1.LogDefinition).openProducer(open, settings)));
+    // The full node is the preferred leader.
+    const terms = this.terms();
+    await world.pass(130_000);
+    this.requireTerms(terms);
+    this.result = { leads: ordersOn(leader)!.member.isLeader };
+  }
+}
+
+async function outcomeOf(Run: typeof FullCatalogRun | typeof FullLeaderRun, changes: Partial<Plan> = {}) {
   const { run, violation } = await runWorld(
     (others) => {
-      const plan = { ...drawHealthyPlan('1'), retentionCheckMs: 2000 };
-      const world = new World(plan, { random: randomOf('1'), ...others });
-      return { world, run: new FullCatalogRun(world, new Sometimes(states)) };
+      const world = new World({ ...drawHealthyPlan('1'), ...changes }, { random: randomOf('1'), ...others });
+      return { world, run: new Run(world, new Sometimes(states)) };
     },
     { drain: () => setImmediate() },
   );
-  expect([violation, run.result]).toEqual([null, { leads: true, isBehind: true, firstOffset: 1 }]);
+  return violation ?? run.result;
+}
+
+it('removes old records although their only node is too full to follow the catalog', async () => {
+  const outcome = await outcomeOf(FullCatalogRun, { retentionCheckMs: 2000 });
+  expect(outcome).toEqual({ leads: true, isBehind: true, firstOffset: 1 });
+});
+
+it('opens a producer although the leader of its log was too full to follow the catalog', async () => {
+  expect(await outcomeOf(FullLeaderRun)).toEqual({ leads: false });
 });

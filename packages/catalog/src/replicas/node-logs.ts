@@ -145,7 +145,8 @@ export class NodeLogs {
     this.#hasLeader = () => log.member.leader !== null;
     this.#system = system;
     this.#hasCatalog = () => system.opened !== undefined;
-    this.#announceDisk = () => components.announceDisk(log.member.status.isStorageRefusing);
+    // The catalog needs more free space than a log.
+    this.#announceDisk = () => components.announceDisk(log.member.status.isStorageRefusing || system.isFullFollower);
     this.#voting = () => log.member.status.configuration.configuration.voters.map(storageOf);
     const states = new NodeStates(
       { graceMs },
@@ -407,7 +408,10 @@ export class NodeLogs {
     this.#timer = this.#clock.after(checkEveryMs, () => {
       this.#announceDisk();
       this.#refresh();
-      if (this.isFullFollower) void this.replicas.pollLeader();
+      if (this.isFullFollower) {
+        void this.replicas.pollLeader();
+        this.replicas.yieldLeaderships();
+      }
       // The leader of a log carries out that a replica leaves. A removed node that leads one
       // cannot, because it does not see the catalog any more. So it hands over the leadership.
       void (this.#mustHandOver() ? this.#handOver() : Promise.resolve()).then(() => {

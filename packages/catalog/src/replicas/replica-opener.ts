@@ -198,7 +198,7 @@ export class ReplicaOpener {
         currentEntry: () => currentEntry(id),
         onMoveFailed: (error) => this.arrival.failed(error),
       }),
-      leaderReturn: new LeaderReturn({ log, entry, clock, random, logger }),
+      leaderReturn: new LeaderReturn({ log, entry, nodes, clock, random, logger }),
       departures: isCarrier
         ? new Departures({ carrier: id }, { log, carried, rules, nodes, store, clock, random, logger })
         : undefined,

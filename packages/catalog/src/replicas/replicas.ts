@@ -26,6 +26,7 @@ import type { Catalog, CatalogEntry, CatalogLog } from '../records/catalog-types
 import { ReplicaRegister } from '../records/replica-register.js';
 import { AcceptedReplicas, type AcceptedReplicasComponents } from './accepted-replicas.js';
 import { CarriedIndex } from './carried-index.js';
+import { leaveToNodesWithSpace } from './full-leader.js';
 import { HostedLog, type HostedLogComponents, type ReplicaQuarantine } from './hosted-log.js';
 import { LeaderPoll } from './leader-poll.js';
 import type { LogChanges } from './log-changes.js';
@@ -308,6 +309,12 @@ export class Replicas {
   async handOver(signal?: AbortSignal): Promise<void> {
     const groups = [...this.#logs.values()].flatMap(({ log }) => log ?? []);
     await handOverAll(groups, this.#with.clock, signal);
+  }
+
+  /** Call this regularly while this node is too full to follow the catalog. @internal */
+  yieldLeaderships(): void {
+    const groups = [...this.groups()].map(([, log]) => log);
+    leaveToNodesWithSpace(groups, this.#with.nodes(), this.#with.random);
   }
 
   /**

@@ -5,6 +5,7 @@ import {
   type KvErrorCode,
   type Page,
   type RangeOptions,
+  type ReadOptions,
   type Store,
   type Transaction,
   type TransactionResult,
@@ -47,6 +48,8 @@ interface StoreSession {
 export class SystemClient implements SystemStore {
   readonly #with: SystemClientComponents;
   #session: Promise<StoreSession> | undefined;
+  /** Number of reads that have outlasted `fullReadMsMax`, and still wait for this member. */
+  #overdueReads = 0;
 
   constructor(components: SystemClientComponents) {
     this.#with = components;
@@ -55,14 +58,14 @@ export class SystemClient implements SystemStore {
   get(key: string, options: SystemReadOptions = {}): Promise<KeyValue | undefined> {
     const { leader, isFullFollower } = this.#with;
     const own = (): Promise<KeyValue | undefined> =>
-      this.#read(() => requireOpen(this.#with.store()).get(key, options), options.signal);
+      this.#read(() => requireOpen(this.#with.store()).get(key, options), options);
     if (options.mayAskLeader !== true || !isFullFollower?.() || leader.get === undefined) return own();
     // The leader's release may not know this call, and this member may still be current.
     return leader.get(key, options.signal).catch(own);
   }
 
   range(options: RangeOptions = {}): Promise<Page> {
-    return this.#read(() => requireOpen(this.#with.store()).range(options), options.signal);
+    return this.#read(() => requireOpen(this.#with.store()).range(options), options);
   }
 
   version(): symbol | undefined {
@@ -99,16 +102,22 @@ export class SystemClient implements SystemStore {
     }
   }
 
-  #read<T>(call: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+  #read<T>(call: () => Promise<T>, { consistency, signal }: ReadOptions): Promise<T> {
     const { isFullFollower, clock } = this.#with;
     if (!isFullFollower?.()) return this.#repeated(call, signal);
-    const late = new AbortController();
-    const message = 'the disk of this node is full, and it may lack changes: use another node';
-    const timer = clock.after(fullReadMsMax, () => late.abort(new KvError('unavailable', message)));
-    return untilAborted(
-      this.#repeated(call, late.signal).finally(() => timer.cancel()),
-      signal,
-    );
+    // It would end after the overdue ones, so its client had better ask another node at once.
+    if (this.#overdueReads > 0 && consistency !== 'serializable') return Promise.reject(behind());
+    return new Promise((resolve, reject) => {
+      const read = this.#repeated(call, signal).then(resolve, reject);
+      const timer = clock.after(fullReadMsMax, () => {
+        this.#overdueReads += 1;
+        void read.then(() => {
+          this.#overdueReads -= 1;
+        });
+        reject(behind());
+      });
+      void read.then(() => timer.cancel());
+    });
   }
 
   async *#watchLater(options: WatchOptions): AsyncGenerator<Change, void, undefined> {
@@ -160,6 +169,10 @@ export class SystemClient implements SystemStore {
       await wakeup.next(againMs, signal);
     }
   }
+}
+
+function behind(): KvError {
+  return new KvError('unavailable', 'the disk of this node is full, and it may lack changes: use another node');
 }
 
 function unknown(cause: unknown): KvError {

@@ -80,7 +80,25 @@ it('refuses a read soon if a full disk keeps its member behind', async () => {
   const beganMs = clock.monotonicMs();
   await expect(system.result(client.get('a'))).rejects.toMatchObject({ code: 'unavailable' });
   expect(clock.monotonicMs() - beganMs).toBeLessThan(2000);
-  expect(await system.result(client.range())).toHaveProperty('entries');
+  expect(await system.result(client.range({ consistency: 'serializable' }))).toHaveProperty('entries');
+});
+
+it('refuses further reads at once, until its member on a full disk has caught up', async () => {
+  const system = await TestStore.open('full');
+  const { clock } = system;
+  let catchUp = (): void => {};
+  const caughtUp = new Promise<undefined>((resolve) => {
+    catchUp = () => resolve(undefined);
+  });
+  const store = () => ({ ...system.store, version: () => undefined, get: () => caughtUp });
+  const components = { store, isFullFollower: () => true, clock, wakeup: new Wakeup({ clock }) };
+  const client = new SystemClient({ ...components, leader: {} as SystemLeader });
+  await expect(system.result(client.get('a'))).rejects.toMatchObject({ code: 'unavailable' });
+  const beganMs = clock.monotonicMs();
+  await expect(system.result(client.get('a'))).rejects.toMatchObject({ code: 'unavailable' });
+  expect(clock.monotonicMs() - beganMs).toBeLessThan(500);
+  catchUp();
+  await expect.poll(() => client.get('a')).toBeUndefined();
 });
 
 it('asks the leader if a full disk keeps its member behind, and the caller allows that', async () => {
