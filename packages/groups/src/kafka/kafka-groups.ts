@@ -48,6 +48,7 @@ export interface Committed extends Commit {
 
 interface KafkaStep<Answer> {
   readonly isCreating?: boolean;
+  readonly isUrgent?: boolean;
   readonly caller?: string;
   readonly growth?: (group: Group) => Growth;
   readonly change: (group: Group | undefined, nowMs: number) => Answer;
@@ -165,6 +166,8 @@ export class KafkaGroups {
   async committed(name: string, reader?: MemberClaim, requiresStable = false): Promise<ReadonlyMap<string, Committed>> {
     const { index } = this.#with;
     const commits = await this.#run(name, {
+      // aiokafka asks for one partition after the other, and Faust repeats what it reads meanwhile.
+      isUrgent: true,
       change: (group): readonly Omit<Committed, 'indexed'>[] => {
         if (group === undefined) return [];
         if (reader !== undefined) group.kafka.requireReader(reader);
@@ -277,12 +280,13 @@ export class KafkaGroups {
     return answer as Answer;
   }
 
-  async #run<Answer>(name: string, { isCreating = false, caller, growth, change }: KafkaStep<Answer>): Promise<Answer> {
+  async #run<Answer>(name: string, step: KafkaStep<Answer>): Promise<Answer> {
+    const { isCreating = false, isUrgent = false, caller, growth, change } = step;
     const { rounds, index, clock, isLeading } = this.#with;
     await index.loaded();
     if (!isLeading()) throw notCoordinator();
     return await rounds.run({
-      ...{ groups: [name], isCreating, caller, isKafka: true },
+      ...{ groups: [name], isCreating, isUrgent, caller, isKafka: true },
       growth: (find) => {
         const group = find(name);
         return group && growth?.(group);

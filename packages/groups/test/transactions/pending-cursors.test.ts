@@ -201,3 +201,11 @@ it("refuses offsets for a group of the SDK's members", async () => {
   await test.groups.member({ group: 'billing', logs: ['a'] }).sync();
   expect(await (await committerIn(test))(outsider)).toBe('UNKNOWN_MEMBER_ID');
 });
+
+it('returns offsets without waiting for further requests', async () => {
+  const { test } = await withPending();
+  const { clock } = test.groups.system;
+  const beganMs = clock.monotonicMs();
+  const answered = test.groups.coordinator.kafka.committed('billing').then(() => clock.monotonicMs());
+  expect((await test.result(answered)) - beganMs).toBeLessThan(30);
+});
