@@ -367,7 +367,6 @@ it('checks all permissions before it writes', async () => {
 it('needs no permissions of their own for the dead letters of a log', async () => {
   const { root, create, runAsTeam } = await nodeWith('*, consume', 'copy, admin', 'copy, produce', 'group:mine, admin');
   await create('orders');
-  await root.log('orders').append('tea');
   const worker = root.consumer({ group: 'mine', logs: 'orders', maxAttempts: 1, on: { error() {}, deadLetter() {} } });
   onTestFinished(() => worker.close());
   void worker.run(() => Promise.reject(new Error('declined')));
@@ -375,7 +374,7 @@ it('needs no permissions of their own for the dead letters of a log', async () =
   await expect.poll(letters, patiently).toEqual([1]);
   await worker.close();
   await runAsTeam('backup', 'backup');
-  expect(await runAsTeam('log', 'restore', 'orders', '--from', 'backup', '--as', 'copy')).toMatchObject({ status: 0 });
+  expect(await runAsTeam('log', 'restore', 'orders', '--from', 'backup', '--as', 'copy')).toMatchObject({ status: 0, err: '' });
   expect(await letters()).toEqual([1, 1]);
 });
 

@@ -8132,7 +8132,7 @@ export const LogsDefinition = {
     },
     /**
      * Adds records to a hidden log, with their offsets and append times. Those that it has already
-     * are left out.
+     * are left out. For a dead-letter log, the permissions for its source count.
      */
     restoreRecords: {
       isAddedLater: true,
@@ -8141,7 +8141,11 @@ export const LogsDefinition = {
       requestStream: false,
       responseType: RestoreRecordsResponse as typeof RestoreRecordsResponse,
       responseStream: false,
-      options: { _unknownFields: { 407290: [new Uint8Array([5, 97, 100, 109, 105, 110]) as Uint8Array] } },
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
     },
     /**
      * Gives a hidden log its name. Returns FAILED_PRECONDITION if it lacks records, and
