@@ -1,3 +1,5 @@
+import { Checker } from '../load/checker.js';
+import { Ledger, type Numbered } from '../load/ledger.js';
 import type { Append, Consumed, Digest, HistoryEvent, Produced, Read, Stored } from './history.js';
 
 /** The number of faults in a history, and descriptions of the first ones. */
@@ -24,6 +26,7 @@ export interface Judgement {
 type Fault = 'lost' | 'duplicated' | 'reordered' | 'invented' | 'diverged' | 'misread' | 'skipped';
 
 const problemsMax = 20;
+const outcomes = { acknowledged: 'acknowledged', unknown: 'optional', 'not-applied': 'refused' } as const;
 
 class Findings {
   readonly counts: Record<Fault, number> = {
@@ -43,11 +46,10 @@ class Findings {
   }
 }
 
-/** One node's log: its records in order, and the offset of each value. */
+/** One node's records, in order. */
 interface NodeLog {
   readonly node: string;
   readonly records: Stored[];
-  readonly offsetOf: Map<string, number>;
 }
 
 /**
@@ -70,20 +72,17 @@ export function judge(history: Iterable<HistoryEvent>): Judgement {
     else if (event.kind === 'produced') produced.push(event);
     else if (event.kind === 'consumed') consumed.push(event);
     else if (event.kind === 'digest') digests.push(event);
-    else store(event, logs, findings);
+    else if (logs.has(event.node)) logs.get(event.node)!.records.push(event);
+    else logs.set(event.node, { node: event.node, records: [event] });
   }
   const awaited = appends.filter((append) => append.outcome === 'acknowledged');
   const acknowledged = [...awaited, ...produced];
   if (acknowledged.length === 0) throw new Error('expected a history with at least one acknowledged append');
   if (logs.size === 0) throw new Error('expected a history with the log of at least one node');
   const all = [...logs.values()];
-  for (const log of all) {
-    findLost(acknowledged, log, findings);
-    findInvented([...appends, ...produced], log, findings);
-  }
+  checkRecords([...appends, ...produced], all, findings);
   findDiverged(all, digests, findings);
   findReordered(awaited, findings);
-  findOvertaken(produced, all[0]!, findings);
   judgeReads(reads, all[0]!, findings);
   judgeGroups(consumed, all[0]!, findings);
   const { counts, problems } = findings;
@@ -91,41 +90,36 @@ export function judge(history: Iterable<HistoryEvent>): Judgement {
   return { acknowledged: acknowledged.length, ...counts, passed, problems };
 }
 
-function store(record: Stored, logs: Map<string, NodeLog>, findings: Findings): void {
-  const { node, offset, value } = record;
-  const log = logs.get(node) ?? { node, records: [], offsetOf: new Map<string, number>() };
-  logs.set(node, log);
-  const other = log.offsetOf.get(value);
-  if (other !== undefined) findings.add('duplicated', `${value} is on ${node} at ${other} and at ${offset}`);
-  log.offsetOf.set(value, offset);
-  log.records.push(record);
-}
-
-function findLost(acknowledged: readonly Pick<Produced, 'value' | 'offset'>[], log: NodeLog, findings: Findings): void {
-  for (const { value, offset } of acknowledged) {
-    const found = log.offsetOf.get(value);
-    // `offsetOf` has the last offset of a duplicated record.
-    if (found !== undefined && (offset === undefined || found === offset || valueAt(log, offset) === value)) continue;
-    findings.add(
-      'lost',
-      `${value} was acknowledged at ${offset ?? 'some offset'}, but is ${found === undefined ? 'not' : `at ${found}`} on ${log.node}`,
-    );
+/** Lost, duplicated and invented records, and those of a producer that are out of order. */
+function checkRecords(sent: readonly (Append | Produced)[], logs: readonly NodeLog[], findings: Findings): void {
+  const ledger = new Ledger();
+  const numbered = new Map<string, Numbered>();
+  for (const event of sent) {
+    // Awaited appends have no order of their own, because `findReordered` judges them by time.
+    const record =
+      event.kind === 'produced' ? { key: event.client, number: event.number } : { key: event.value, number: 0 };
+    numbered.set(event.value, record);
+    ledger.note(record, event.kind === 'produced' ? 'acknowledged' : outcomes[event.outcome]);
+  }
+  for (const log of logs) {
+    const checker = new Checker(ledger);
+    for (const { offset, value } of log.records) {
+      const fault = checker.note(numbered.get(value) ?? { key: value, number: -1 });
+      if (fault !== undefined) findings.add(fault, `${value} at ${offset} on ${log.node}`);
+    }
+    for (const event of sent) {
+      if (event.kind === 'append' && event.outcome !== 'acknowledged') continue;
+      const { value, offset } = event;
+      const isThere = checker.has(numbered.get(value)!);
+      if (isThere && (offset === undefined || valueAt(log, offset) === value)) continue;
+      const place = isThere ? 'elsewhere' : 'not';
+      findings.add('lost', `${value} was acknowledged at ${offset ?? 'some offset'}, but is ${place} on ${log.node}`);
+    }
   }
 }
 
 function valueAt({ records }: NodeLog, offset: number): string | undefined {
   return records[offset - records[0]!.offset]?.value;
-}
-
-function findInvented(appends: readonly (Append | Produced)[], log: NodeLog, findings: Findings): void {
-  const outcomes = new Map(appends.map((each) => [each.value, each.kind === 'append' ? each.outcome : 'acknowledged']));
-  for (const { value, offset } of log.records) {
-    const outcome = outcomes.get(value);
-    if (outcome === undefined)
-      findings.add('invented', `${value} is on ${log.node} at ${offset}, but no client appended it`);
-    if (outcome === 'not-applied')
-      findings.add('invented', `${value} is on ${log.node} at ${offset}, but its append was refused`);
-  }
 }
 
 function findDiverged([first, ...others]: readonly NodeLog[], digests: readonly Digest[], findings: Findings): void {
@@ -168,21 +162,6 @@ function findReordered(
       const [behind, before] = [`${last.value} at ${last.offset}`, `${append.value} at ${append.offset}`];
       findings.add('reordered', `${behind} was acknowledged before the append of ${before} started`);
     }
-  }
-}
-
-/** The records of a producer must be stored in the order in which it has sent them. */
-function findOvertaken(produced: readonly Produced[], { records }: NodeLog, findings: Findings): void {
-  const byValue = new Map(produced.map((event) => [event.value, event]));
-  const lastOf = new Map<string, Produced>();
-  for (const { value, offset } of records) {
-    const event = byValue.get(value);
-    if (event === undefined) continue;
-    const last = lastOf.get(event.client);
-    if (last !== undefined && last.number > event.number) {
-      findings.add('reordered', `${value} is at ${offset}, after ${last.value}, which was sent later`);
-    }
-    lastOf.set(event.client, event);
   }
 }
 

@@ -2,7 +2,7 @@
  * Disturbs clusters of real processes under load, and checks that no acknowledged record is lost or
  * duplicated.
  *
- *     pnpm cluster:faults [--cycles N] [--records N] [--seconds N] [--json] [--keep] [NAME…]
+ *     pnpm cluster:faults [--cycles N] [--records N] [--seconds N] [--seed N] [--json] [--keep] [NAME…]
  *
  * Scenarios that need something missing on this machine are skipped, such as root on Linux for
  * those that mount file systems.
@@ -19,8 +19,10 @@
  * `shares` has `"reordered"`, `"overlapped"` and `"workersAtOnce"`, and its `"duplicated"` counts
  * dead letters. `quotas` has `"limit"` and `"greedy": { "sdk", "kafka", "http" }` in bytes per
  * second, `"failed"` and `"quietMs"`. `transactions` has `"committed"`, `"aborted"`, `"unknown"`,
- * `"torn"`, `"abortedRead"` and `"hanging"`. If one of these six runs alone, its numbers are at the
- * top level too.
+ * `"torn"`, `"abortedRead"` and `"hanging"`. `everything` lasts for --seconds, by default 300, and
+ * has `"seed"`, `"actions"`, `"records"`, `"lost"`, `"duplicated"`, `"skipped"`, `"withoutEffect"`,
+ * `"failedCommands"` and `"stuck"`. If one of these seven runs alone, its figures are at the top
+ * level too, where `everything` has its count of `"skipped"` instead of the list.
  */
 
 import { mkdtemp } from 'node:fs/promises';
@@ -30,33 +32,31 @@ import { canStartS3Server, installS3Server } from '@commitlog/bucket/test-server
 import { integer, operands, readFlags, toggle } from '../../scripts/kit/flags.js';
 import { exitOnInterrupt } from '../cluster/interrupt.js';
 import { isIsolated, rerunIsolated, whyNotIsolated } from '../cluster/isolation.js';
+import { prepareKafka } from '../tools/kafka.js';
 import { LoopDisk } from './disk.js';
 import { DiskThrottle } from './disk-throttle.js';
-import { installKafkaClients } from './kafka/kafka-load.js';
-import { installOverloadClients } from './overload/overload.js';
 import { interrupt, type Outcome, runScenario } from './run.js';
 import { scenarios } from './scenarios/index.js';
 import { needsOf, type Setup } from './stage.js';
 
-const { cycles, records, seconds, keep, names, json } = readFlags('pnpm cluster:faults', {
+const { cycles, records, seconds, seed, keep, names, json } = readFlags('pnpm cluster:faults', {
   cycles: integer({ min: 1, max: 1000, default: undefined }),
   records: integer({ min: 1, max: 1e9, default: 10_000 }),
-  seconds: integer({ min: 1, max: 3600, default: 120 }),
+  seconds: integer({ min: 1, max: 3600, default: undefined }),
+  seed: integer({ min: 0, max: 1e9, default: 1 }),
   keep: toggle,
   names: operands(
     '[NAME…]',
     scenarios.map(({ name }) => name),
   ),
 });
-const options = { cycles, recordsMin: records, overloadMs: 1000 * seconds, keep };
+const options = { cycles, recordsMin: records, seconds, seed, keep };
 const wanted = scenarios.filter(({ name }) => names.length === 0 || names.includes(name));
 const needs = wanted.flatMap(needsOf);
 const whyNoNetwork = isIsolated ? undefined : await whyNotIsolated();
 if (!isIsolated && whyNoNetwork === undefined) {
   // The isolated run reaches no registry. Without the clients, only their scenario fails.
-  for (const scenario of wanted.filter(({ hasKafka }) => hasKafka)) {
-    await ('isOverload' in scenario ? installOverloadClients() : installKafkaClients()).catch(console.error);
-  }
+  for (const { install } of wanted) await install?.().catch(console.error);
   if (needs.includes('bucket') && canStartS3Server()) await installS3Server().catch(console.error);
   process.exit(await rerunIsolated());
 }
@@ -64,6 +64,7 @@ if (!isIsolated && whyNoNetwork === undefined) {
 exitOnInterrupt(interrupt);
 const missing = {
   network: whyNoNetwork,
+  java: needs.includes('java') ? await prepareKafka().catch(String) : undefined,
   throttle: DiskThrottle.missing(),
   bucket: canStartS3Server() ? undefined : 'its S3 server needs micromamba',
   disks: needs.includes('disks') ? await LoopDisk.missing(await mkdtemp(join(tmpdir(), 'commitlog-disk-'))) : undefined,
@@ -81,11 +82,11 @@ for (const scenario of wanted) {
   outcomes.push(outcome);
   console.log(summaryOf(outcome));
 }
-if (json) console.log(JSON.stringify({ ...ownNumbersOf(outcomes), scenarios: outcomes, skipped }));
+if (json) console.log(JSON.stringify({ scenarios: outcomes, skipped, ...ownNumbersOf(outcomes) }));
 process.exit(outcomes.length > 0 && outcomes.every(({ passed }) => passed) ? 0 : 1);
 
 /** The outcome of a scenario that ended with an error, before its records were counted. */
-function failed({ name }: Setup, error: unknown): Outcome {
+function failed({ name }: Setup, error: unknown): Outcome & Record<string, unknown> {
   console.log(`${name}:`, error);
   const recoveryMs = { p50: 0, p99: 0, max: 0 };
   return { name, cycles: 0, acknowledged: 0, lost: 0, duplicated: 0, passed: false, recoveryMs };
@@ -97,35 +98,11 @@ function ownNumbersOf([outcome, ...others]: readonly Outcome[]): object {
   return numbers;
 }
 
-function summaryOf(outcome: Outcome): string {
-  const { name, acknowledged, lost, duplicated, passed } = outcome;
-  const verdict = `${passed ? 'passed' : 'FAILED'} ${name}`;
-  const records = `${acknowledged} acknowledged, ${lost} lost, ${duplicated} duplicated`;
-  if ('elections' in outcome) {
-    const { reordered, refused, elections, peakRssMb } = outcome;
-    return `${verdict}: ${records}, ${reordered} reordered, ${refused} refused, ${elections} elections; a node used up to ${peakRssMb} MB`;
-  }
-  if ('longestPauseMs' in outcome) {
-    return `${verdict}: ${records}, ${outcome.reordered} reordered; a growth delayed an append by up to ${outcome.longestPauseMs} ms`;
-  }
-  if ('workersAtOnce' in outcome) {
-    const { reordered, overlapped, workersAtOnce } = outcome;
-    return `${verdict}: ${records}, ${reordered} reordered, ${overlapped} overlapped; workers at the same time: ${workersAtOnce}`;
-  }
-  if ('greedy' in outcome) {
-    const { limit, greedy, quietMs } = outcome;
-    return `${verdict}: ${records}, ${outcome.failed} failed; of ${limit} bytes per second, the SDK got ${greedy.sdk}, Kafka ${greedy.kafka} and HTTP ${greedy.http}; another subject's appends took ${quietMs} ms (p50)`;
-  }
-  if ('torn' in outcome) {
-    const { aborted, unknown, torn, abortedRead, hanging } = outcome;
-    return `${verdict}: ${records}, ${aborted} aborted, ${unknown} unknown, ${torn} torn, ${abortedRead} aborted records read, ${hanging} hanging`;
-  }
-  if ('archivedBytes' in outcome) {
-    const { restored, archivedBytes, diskBytes } = outcome;
-    return `${verdict}: ${records}, ${restored} restored; the archive had ${(archivedBytes / diskBytes).toFixed(1)} times the size of a disk`;
-  }
-  const { cycles, revived, recoveryMs } = outcome;
-  const { p50, p99, max } = recoveryMs;
-  const ofKeys = revived === undefined ? '' : `, ${revived} revived`;
-  return `${verdict}: ${cycles} cycles, ${records}${ofKeys}; recovery took ${p50} ms (p50), ${p99} ms (p99), ${max} ms (max)`;
+/** Such as `passed kill-leader: cycles 3, lost 0, recoveryMs (p50 900, max 1200)`. */
+function summaryOf({ name, passed, ...figures }: Outcome): string {
+  const textOf = (all: object): string =>
+    Object.entries(all)
+      .map(([figure, value]) => `${figure} ${typeof value === 'object' ? `(${textOf(value)})` : value}`)
+      .join(', ');
+  return `${passed ? 'passed' : 'FAILED'} ${name}: ${textOf(figures)}`;
 }

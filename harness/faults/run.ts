@@ -8,22 +8,16 @@ import { isIsolated } from '../cluster/isolation.js';
 import { Network } from '../cluster/network.js';
 import { installedProgram, ProcessCluster } from '../cluster/process-cluster.js';
 import { programOf, runnableRelease } from '../upgrade/release.js';
-import { type BucketOutcome, type BucketSetup, runBucket } from './bucket/bucket.js';
+import type { BucketSetup } from './bucket/bucket.js';
 import { CompactedLoad } from './compaction/compacted-load.js';
 import { LoopDisks } from './disk.js';
 import { DiskThrottle } from './disk-throttle.js';
-import { type GrowingOutcome, runGrowing } from './growing/growing.js';
 import type { HistoryEvent } from './history.js';
 import { judge } from './judge.js';
 import { KafkaLoad } from './kafka/kafka-load.js';
-import { Load } from './load.js';
-import { ManyLogsLoad } from './many-logs-load.js';
-import { type OverloadOutcome, runOverload } from './overload/overload.js';
-import { type QuotasOutcome, quotasCluster, runQuotas } from './quotas.js';
-import { runShares, type SharesOutcome } from './shares/shares.js';
-import { type AnyScenario, needsOf, type Stage } from './stage.js';
+import { RecordedLoad } from './recorded-load.js';
+import { type AnyScenario, type Figures, needsOf, type RunOptions, type Stage } from './stage.js';
 import { TraceRecorder } from './trace-recorder.js';
-import { runTransactions, type TransactionsOutcome } from './transactions/transactions.js';
 
 const writersDefault = 8;
 const recordsPerBatch = 10;
@@ -33,37 +27,17 @@ const diskMebibytesDefault = 96;
 /** Small segments, so that each node has sealed ones. */
 const agentFlags = ['--segment-max-bytes', '1 MiB'];
 
-export interface RunOptions {
-  /** Default: the scenario's own number. */
-  readonly cycles?: number | undefined;
-  /** Records that must be acknowledged before the scenario ends. */
-  readonly recordsMin: number;
-  /** How long the producers of `overload` begin new topics. */
-  readonly overloadMs: number;
-  /** Keeps the directory of a scenario that passed. */
-  readonly keep: boolean;
+export interface Outcome extends Figures {
+  readonly name: string;
 }
 
-export type Outcome = CyclesOutcome | ({ readonly name: string } & OwnOutcome);
-
-/** Of a scenario with its own load. */
-type OwnOutcome =
-  | OverloadOutcome
-  | GrowingOutcome
-  | BucketOutcome
-  | SharesOutcome
-  | QuotasOutcome
-  | TransactionsOutcome;
-
-interface CyclesOutcome {
-  readonly name: string;
+interface CyclesOutcome extends Outcome {
   readonly cycles: number;
   readonly acknowledged: number;
   readonly lost: number;
   readonly duplicated: number;
   /** Deleted keys that a node or a table had again. Only with a compacted log. */
   readonly revived?: number;
-  readonly passed: boolean;
   /** See `Stage.disturb`. */
   readonly recoveryMs: { readonly p50: number; readonly p99: number; readonly max: number };
 }
@@ -91,7 +65,7 @@ async function cleanUp(): Promise<void> {
  *
  * @throws Error when the scenario does not reach its end
  */
-export async function runScenario(scenario: AnyScenario, options: RunOptions): Promise<Outcome> {
+export async function runScenario(scenario: AnyScenario, options: RunOptions): Promise<Outcome | CyclesOutcome> {
   const { name } = scenario;
   const dir = await mkdtemp(join(tmpdir(), `commitlog-${name}-`));
   let isKept = options.keep;
@@ -103,21 +77,14 @@ export async function runScenario(scenario: AnyScenario, options: RunOptions): P
     const { cluster, disks, network, bucket, throttle } = await createCluster(scenario, dir);
     recorder = new TraceRecorder(cluster.nodes);
     await cluster.startAll();
-    if (!('cycle' in scenario)) {
-      let outcome: OwnOutcome;
-      if ('isOverload' in scenario) outcome = await runOverload(cluster, options.overloadMs, cleanups);
-      else if ('isBucket' in scenario) outcome = await runBucket(cluster, bucket!, cleanups);
-      else if ('isShares' in scenario) outcome = await runShares(cluster, dir, cleanups);
-      else if ('isQuotas' in scenario) outcome = await runQuotas(cluster, cleanups);
-      else if ('isTransactions' in scenario)
-        outcome = await runTransactions({ cluster, network: network!, cycles: options.cycles }, cleanups);
-      else outcome = await runGrowing(cluster, cleanups);
+    if ('run' in scenario) {
+      const outcome = await scenario.run({ cluster, disks, network, bucket, throttle, options, cleanups });
       isKept ||= !outcome.passed;
       if (isKept) console.log(`${name}: its files are in ${dir}`);
       return { name, ...outcome };
     }
     const { isSdk, hasReaders, writers = writersDefault } = scenario;
-    const load = await Load.start(cluster, { writers, recordsPerBatch, isSdk, hasReaders });
+    const load = await RecordedLoad.onDefault(cluster, { writers, recordsPerBatch, isSdk, hasReaders });
     const manyLogs = scenario.logs === undefined ? undefined : await startManyLogs(cluster, scenario.logs);
     const kafka = scenario.hasKafka && (await startKafka(cluster));
     const compacted = scenario.hasCompaction && (await startCompacted(cluster));
@@ -167,7 +134,7 @@ export async function runScenario(scenario: AnyScenario, options: RunOptions): P
     await load.collect();
     await manyLogs?.collect();
     await kafka?.collect();
-    const histories = new Map([['default', load.history], ...(manyLogs?.histories ?? []), ...(kafka?.histories ?? [])]);
+    const histories = new Map([...load.histories, ...(manyLogs?.histories ?? []), ...(kafka?.histories ?? [])]);
     const ofHistories = await judgeAll(histories, dir, options.keep);
     const total = compacted === undefined ? ofHistories : await compacted.finish(ofHistories);
     isKept ||= !total.passed;
@@ -187,9 +154,9 @@ export async function runScenario(scenario: AnyScenario, options: RunOptions): P
   }
 }
 
-async function startManyLogs(cluster: ProcessCluster, count: number): Promise<ManyLogsLoad> {
+async function startManyLogs(cluster: ProcessCluster, count: number): Promise<RecordedLoad> {
   await cluster.untilAllAreMembers();
-  return await ManyLogsLoad.start(cluster, count);
+  return await RecordedLoad.onManyLogs(cluster, count);
 }
 
 async function startKafka(cluster: ProcessCluster): Promise<KafkaLoad> {
@@ -234,18 +201,17 @@ async function createCluster(scenario: AnyScenario, dir: string) {
   if (disks !== undefined) cleanups.push(() => disks.remove());
   const network = isIsolated ? await Network.create(join(dir, 'network')) : undefined;
   if (network !== undefined) cleanups.push(() => network.close());
-  const bucket = 'isBucket' in scenario ? await createBucket(diskMebibytes) : undefined;
+  const bucket = needsOf(scenario).includes('bucket') ? await createBucket(diskMebibytes) : undefined;
   const throttle = needsOf(scenario).includes('throttle') ? await DiskThrottle.build(dir) : undefined;
   const cluster = await ProcessCluster.create({
     dir,
     nodes: nodeNames.length,
     hasKafka,
     program,
-    ...('isOverload' in scenario ? { hasDefaultTiming: true, flags } : { flags: [...agentFlags, ...flags] }),
+    flags: [...agentFlags, ...flags],
     ...(disks && { dataDir: (name: string) => join(disks.of({ name }).path, 'data') }),
     ...(bucket && { hasKafka: true, flags: ['--archive-url', bucket.url], environment: bucket.server.environment }),
-    ...('isQuotas' in scenario && quotasCluster),
-    ...('isTransactions' in scenario && { hasKafka: true }),
+    ...scenario.settings,
     ...(throttle && { environment: throttle.environment }),
     // The bucket is on loopback, which nodes in namespaces of their own cannot reach.
     ...(network && !bucket && { placeOf: (name: string) => network.placeOf(name) }),

@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { adminV1 } from '@commitlog/api';
 import type { Network } from '../cluster/network.js';
-import type { NodeProcess, ProcessCluster } from '../cluster/process-cluster.js';
+import type { NodeProcess, ProcessCluster, ProcessSettings } from '../cluster/process-cluster.js';
+import type { BucketSetup } from './bucket/bucket.js';
 import type { CompactedLoad } from './compaction/compacted-load.js';
 import type { LoopDisks } from './disk.js';
 import type { DiskThrottle } from './disk-throttle.js';
 import type { KafkaLoad } from './kafka/kafka-load.js';
-import type { Load } from './load.js';
-import type { ManyLogsLoad } from './many-logs-load.js';
+import type { RecordedLoad } from './recorded-load.js';
 
 /** What a scenario works with: running nodes under load. */
 export interface Stage {
@@ -15,9 +15,9 @@ export interface Stage {
   readonly number: number;
   readonly cluster: ProcessCluster;
   /** The clients of `default`. */
-  readonly load: Load;
+  readonly load: RecordedLoad;
   /** The clients of the other logs. Present if the scenario has `logs`. */
-  readonly manyLogs?: ManyLogsLoad;
+  readonly manyLogs?: RecordedLoad;
   /** Kafka's clients, for which `disturb` waits too. Present if the scenario has `hasKafka`. */
   readonly kafka?: KafkaLoad;
   /** The clients of a compacted log. Present if the scenario has `hasCompaction`. */
@@ -37,7 +37,7 @@ export interface Stage {
   readonly throttle?: DiskThrottle;
 }
 
-type Need = 'disks' | 'network' | 'bucket' | 'throttle';
+type Need = 'disks' | 'network' | 'bucket' | 'throttle' | 'java';
 
 export interface Scenario {
   readonly name: string;
@@ -45,9 +45,13 @@ export interface Scenario {
   readonly cycles: number;
   /** Additional flags for all nodes. */
   readonly flags?: readonly string[];
+  /** These replace the usual ones. */
+  readonly settings?: ProcessSettings;
+  /** Installs other projects' clients, before the run loses its network. */
+  readonly install?: () => Promise<unknown>;
   /**
    * `disks`: a file system for each node. `network`: a network namespace for each node. `bucket`:
-   * an S3 server. `throttle`: slow fsyncs. Without them the scenario is skipped.
+   * an S3 server. `throttle`: slow fsyncs. `java`: Kafka's jars. Without them it is skipped.
    */
   readonly needs?: Need | readonly Need[];
   /** Number of logs besides `default`. With them the cluster has five nodes instead of three. */
@@ -73,44 +77,42 @@ export interface Scenario {
 /** The part of a scenario that describes its cluster. */
 export type Setup = Omit<Scenario, 'cycles' | 'cycle'>;
 
-/** It runs for a time instead of in cycles, on nodes with default timeouts. */
-export interface OverloadScenario extends Setup {
-  readonly isOverload: true;
+/** It has its own load and faults. */
+export interface OwnScenario extends Setup {
+  readonly run: (site: Site) => Promise<Figures>;
 }
 
-/** It has its own load, and runs once. */
-export interface GrowingScenario extends Setup {
-  readonly isGrowing: true;
+export type AnyScenario = Scenario | OwnScenario;
+
+/** What a scenario has counted or measured, as `--json` prints it. */
+export interface Figures {
+  readonly passed: boolean;
 }
 
-/** It also runs once, on nodes with default segments. */
-export interface BucketScenario extends Setup {
-  readonly isBucket: true;
+export interface RunOptions {
+  /** Default: the scenario's own number. */
+  readonly cycles?: number | undefined;
+  /** Records that must be acknowledged before a scenario with cycles ends. */
+  readonly recordsMin: number;
+  /** The length of a scenario that runs for a time. Default: its own. */
+  readonly seconds?: number | undefined;
+  /** For the choices of `everything`. */
+  readonly seed: number;
+  /** Keeps the directory of a scenario that passed. */
+  readonly keep: boolean;
 }
 
-/** It runs once, with processes of workers. */
-export interface SharesScenario extends Setup {
-  readonly isShares: true;
+/** Running nodes, with what their scenario needs. */
+export interface Site {
+  readonly cluster: ProcessCluster;
+  readonly disks: LoopDisks | undefined;
+  readonly network: Network | undefined;
+  readonly bucket: BucketSetup | undefined;
+  readonly throttle: DiskThrottle | undefined;
+  readonly options: RunOptions;
+  /** Receives the functions that end what the scenario has started. */
+  readonly cleanups: (() => Promise<void>)[];
 }
-
-/** It runs once, on nodes that serve all protocols. */
-export interface QuotasScenario extends Setup {
-  readonly isQuotas: true;
-}
-
-/** It has its own load and faults, on nodes that listen for Kafka's clients. */
-export interface TransactionsScenario extends Setup {
-  readonly isTransactions: true;
-}
-
-export type AnyScenario =
-  | Scenario
-  | OverloadScenario
-  | GrowingScenario
-  | BucketScenario
-  | SharesScenario
-  | QuotasScenario
-  | TransactionsScenario;
 
 export function needsOf({ needs = [] }: Setup): readonly Need[] {
   return [needs].flat();

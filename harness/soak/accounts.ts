@@ -1,6 +1,8 @@
 import type { Commitlog, CommitlogError } from '@commitlog/client';
+import { isClean, textOf } from '../load/checker.js';
+import type { Numbered } from '../load/ledger.js';
 import type { Counts } from './judge.js';
-import type { Findings, Ledger } from './ledger.js';
+import type { KeptLog } from './kept-log.js';
 
 /** A record whose value has its number and the name of its log. */
 export interface NumberedRecord {
@@ -16,7 +18,7 @@ export class Accounts {
   readonly #client: Commitlog;
   readonly #print: (line: string) => void;
   /** Another audit would count the same records again. */
-  readonly #damaged: WeakSet<Ledger> = new WeakSet();
+  readonly #damaged: WeakSet<KeptLog> = new WeakSet();
   #problems = 0;
 
   constructor(client: Commitlog, print: (line: string) => void) {
@@ -42,37 +44,38 @@ export class Accounts {
    * @param send default: with the long-lived client
    */
   async append(
-    ledger: Ledger,
+    kept: KeptLog,
     count: number,
     send: (records: readonly NumberedRecord[]) => Promise<unknown> = (records) =>
-      this.#client.log(ledger.log).appendBatch(records),
+      this.#client.log(kept.log).appendBatch(records),
   ): Promise<void> {
-    const { keys } = ledger.keeping;
-    const numbers = ledger.take(count);
-    const records = numbers.map((number) => {
-      const value = Buffer.from(`${number} ${ledger.log}`);
+    const { keys } = kept.keeping;
+    const sent = kept.take(count);
+    const records = sent.map(({ number }) => {
+      const value = Buffer.from(`${number} ${kept.log}`);
       return keys === undefined ? { value } : { value, key: `${number % keys}` };
     });
-    if (await this.attempt(`an append to ${ledger.log}`, () => send(records))) this.counts.acknowledged += count;
-    else ledger.noteFailed(numbers);
+    const isAcknowledged = await this.attempt(`an append to ${kept.log}`, () => send(records));
+    if (isAcknowledged) this.counts.acknowledged += count;
+    for (const record of sent) kept.ledger.note(record, isAcknowledged ? 'acknowledged' : 'optional');
   }
 
   /** Reads a whole log, and compares it with its ledger. */
-  async audit(ledger: Ledger): Promise<void> {
-    if (this.#damaged.has(ledger)) return;
-    const log = this.#client.log(ledger.log);
-    const compare = (): Promise<Findings> => ledger.compare(numbersIn(log));
-    await this.attempt(`a read of ${ledger.log}`, async () => {
-      const { lost, duplicated } = await compare().catch((error: CommitlogError) => {
+  async audit(kept: KeptLog): Promise<void> {
+    if (this.#damaged.has(kept)) return;
+    const log = this.#client.log(kept.log);
+    const compare = (): ReturnType<KeptLog['compare']> => kept.compare(recordsIn(log));
+    await this.attempt(`a read of ${kept.log}`, async () => {
+      const counts = await compare().catch((error: CommitlogError) => {
         // Retention may overtake a read.
         if (error.code !== 'OFFSET_OUT_OF_RANGE') throw error;
         return compare();
       });
-      if (lost + duplicated === 0) return;
-      this.#damaged.add(ledger);
-      this.counts.lost += lost;
-      this.counts.duplicated += duplicated;
-      this.#report(`${ledger.log}: ${lost} lost, ${duplicated} duplicated`);
+      if (isClean(counts)) return;
+      this.#damaged.add(kept);
+      this.counts.lost += counts.lost + counts.reordered;
+      this.counts.duplicated += counts.duplicated + counts.invented;
+      this.#report(`${kept.log}: ${textOf(counts)}`);
     });
   }
 
@@ -82,11 +85,10 @@ export class Accounts {
   }
 }
 
-/** @throws Error for a record of another log */
-async function* numbersIn(log: Commitlog): AsyncGenerator<number> {
-  for await (const { offset, value } of log.read({ from: 'start', consistency: 'linearizable' })) {
-    const [number, name] = Buffer.from(value).toString().split(' ');
-    if (name !== log.name) throw new Error(`the record at offset ${offset} belongs to ${name}`);
-    yield Number(number);
+/** A record of another log has that log's name as its key, so it counts as invented. */
+async function* recordsIn(log: Commitlog): AsyncGenerator<Numbered> {
+  for await (const { value } of log.read({ from: 'start', consistency: 'linearizable' })) {
+    const [number, key = ''] = Buffer.from(value).toString().split(' ');
+    yield { key, number: Number(number) };
   }
 }

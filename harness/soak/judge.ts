@@ -1,8 +1,11 @@
 import { rounded, sum } from '../../scripts/kit/statistics.js';
 import type { NodeUse } from './calendar.js';
-import type { Findings } from './ledger.js';
 
-export interface Counts extends Findings {
+export interface Counts {
+  /** Acknowledged records that a log must still have, and that are not in their place. */
+  readonly lost: number;
+  /** Further copies, and records that were never sent. */
+  readonly duplicated: number;
   /** Records. */
   readonly acknowledged: number;
   /** Calls of any kind. */

@@ -71,7 +71,6 @@ export async function runSoak(
   for (let round = 0; round < rounds && counts.failed < failedMax; round += 1) {
     const before = counts.acknowledged;
     await within(300_000, `round ${round}`, Promise.all([append(round), workload.accompany(round)]));
-    workload.settle();
     const sample = { records: counts.acknowledged - before, nodes: await calendar.advanceTo((round + 1) * stepMs) };
     samples.push(sample);
     const elapsedMs = performance.now() - beganMs;

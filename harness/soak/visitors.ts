@@ -9,40 +9,40 @@ import { kafkajsOf, patientKafkajs, whileConnected } from '../cluster/kafka-acce
 import type { ProcessCluster } from '../cluster/process-cluster.js';
 import { connectSdk } from '../cluster/sdk.js';
 import type { Accounts } from './accounts.js';
-import type { Ledger } from './ledger.js';
+import type { KeptLog } from './kept-log.js';
 
 export interface VisitComponents {
   readonly cluster: ProcessCluster;
   readonly accounts: Accounts;
 }
 
-export async function visitBySdk(ledgers: readonly Ledger[], { cluster, accounts }: VisitComponents): Promise<void> {
+export async function visitBySdk(logs: readonly KeptLog[], { cluster, accounts }: VisitComponents): Promise<void> {
   const client = await connectSdk(cluster);
   await Promise.all(
-    ledgers.map((ledger) => accounts.append(ledger, 1, (records) => client.log(ledger.log).appendBatch(records))),
+    logs.map((kept) => accounts.append(kept, 1, (records) => client.log(kept.log).appendBatch(records))),
   );
   await client.close();
 }
 
-export async function visitByKafka(ledgers: readonly Ledger[], { cluster, accounts }: VisitComponents): Promise<void> {
+export async function visitByKafka(logs: readonly KeptLog[], { cluster, accounts }: VisitComponents): Promise<void> {
   const kafka = await kafkajsOf(cluster, patientKafkajs);
   await whileConnected(kafka.producer({ idempotent: true }), async (producer) => {
-    for (const ledger of ledgers) {
-      await accounts.append(ledger, 2, (records) => producer.send({ topic: ledger.log, messages: [...records] }));
+    for (const kept of logs) {
+      await accounts.append(kept, 2, (records) => producer.send({ topic: kept.log, messages: [...records] }));
     }
   });
 }
 
 /** Each log gets a client of its own. The clients use the nodes in turn. */
 export async function visitByHttp(
-  ledgers: readonly Ledger[],
+  logs: readonly KeptLog[],
   token: string,
   { cluster, accounts }: VisitComponents,
 ): Promise<void> {
   const ca = await readFile(cluster.tlsFiles('writer').ca);
-  for (const [at, ledger] of ledgers.entries()) {
+  for (const [at, kept] of logs.entries()) {
     const { host, httpPort } = cluster.nodes[at % cluster.nodes.length]!;
-    const url = `https://${host}:${httpPort}/streams/${ledger.log}`;
+    const url = `https://${host}:${httpPort}/streams/${kept.log}`;
     const headers = {
       authorization: `Bearer ${token}`,
       'content-type': 'application/octet-stream',
@@ -50,7 +50,7 @@ export async function visitByHttp(
       'producer-epoch': 0,
       'producer-seq': 0,
     };
-    await accounts.append(ledger, 1, async ([record]) => {
+    await accounts.append(kept, 1, async ([record]) => {
       const response = await new Promise<IncomingMessage>((resolve, reject) => {
         request(url, { method: 'POST', ca, headers, agent: false }, resolve).on('error', reject).end(record!.value);
       });

@@ -2,7 +2,7 @@ import type { Commitlog, PartitionedLog } from '@commitlog/client';
 import { forEachNumber } from '../../scripts/kit/load.js';
 import { until, within } from '../cluster/waiting.js';
 import { type Calendar, dayMs } from './calendar.js';
-import { type Keeping, Ledger } from './ledger.js';
+import { type Keeping, KeptLog } from './kept-log.js';
 import { type VisitComponents, visitByHttp, visitByKafka, visitBySdk } from './visitors.js';
 
 export interface WorkloadSettings {
@@ -34,13 +34,13 @@ export class Workload {
   readonly #settings: WorkloadSettings;
   readonly #with: WorkloadComponents;
   /** All logs but the chats, which last for one round. */
-  readonly #ledgers: Map<string, Ledger> = new Map();
-  readonly #expiring: readonly Ledger[];
-  readonly #lasting: readonly Ledger[];
-  readonly #compacted: Ledger;
-  readonly #archived: Ledger | undefined;
+  readonly #logs: Map<string, KeptLog> = new Map();
+  readonly #expiring: readonly KeptLog[];
+  readonly #lasting: readonly KeptLog[];
+  readonly #compacted: KeptLog;
+  readonly #archived: KeptLog | undefined;
   /** The logs of each visitor. */
-  readonly #visited: Readonly<Record<'sdk' | 'kafka', readonly Ledger[][]> & { http: readonly Ledger[] }>;
+  readonly #visited: Readonly<Record<'sdk' | 'kafka', readonly KeptLog[][]> & { http: readonly KeptLog[] }>;
   readonly #longAgeMs: number;
   #orders: PartitionedLog<Uint8Array> | undefined;
   #appends = 0;
@@ -73,11 +73,11 @@ export class Workload {
     const archive = { afterMs: Math.round(this.#settings.stepMs / 4) };
     // Before the others, because each node must load the S3 library within this call's deadline.
     if (this.#archived !== undefined) await client.logs.create(this.#archived.log, { retention, archive });
-    await forEach([...this.#ledgers.values()], 64, async (ledger) => {
-      const { maxAgeMs, keys } = ledger.keeping;
+    await forEach([...this.#logs.values()], 64, async (kept) => {
+      const { maxAgeMs, keys } = kept.keeping;
       const settings = maxAgeMs === undefined ? { compact: keys !== undefined } : { retention: { maxAgeMs } };
-      if (ledger !== this.#archived) await client.logs.create(ledger.log, settings);
-      await accounts.append(ledger, keys ?? 1);
+      if (kept !== this.#archived) await client.logs.create(kept.log, settings);
+      await accounts.append(kept, keys ?? 1);
     });
     this.#orders = await client.partitioned('orders', partitions, { retention });
     this.#add('orders/', partitions, retention);
@@ -105,9 +105,9 @@ export class Workload {
   async accompany(round: number): Promise<void> {
     const { client, accounts } = this.#with;
     const { sdk, kafka, http } = this.#visited;
-    const due = [...this.#ledgers.values()].filter((ledger, at) => (round + at) % this.#roundsPerAudit(ledger) === 0);
+    const due = [...this.#logs.values()].filter((kept, at) => (round + at) % this.#roundsPerAudit(kept) === 0);
     await Promise.all([
-      forEach(due, 16, (ledger) => accounts.audit(ledger)),
+      forEach(due, 16, (kept) => accounts.audit(kept)),
       forEach(sdk, 1, (logs) => accounts.attempt('a client of the SDK', () => visitBySdk(logs, this.#with))),
       forEach(kafka, 1, (logs) => accounts.attempt('a Kafka client', () => visitByKafka(logs, this.#with))),
       accounts.attempt('an HTTP client', async () => {
@@ -118,13 +118,8 @@ export class Workload {
     ]);
   }
 
-  /** Ends a round. Call this while no append is in flight. */
-  settle(): void {
-    for (const ledger of this.#ledgers.values()) ledger.settle();
-  }
-
   auditAll(): Promise<void> {
-    return forEach([...this.#ledgers.values()], 16, (ledger) => this.#with.accounts.audit(ledger));
+    return forEach([...this.#logs.values()], 16, (kept) => this.#with.accounts.audit(kept));
   }
 
   /** Audits the archived log until records have come from the bucket, as they usually have. */
@@ -138,10 +133,10 @@ export class Workload {
   }
 
   /** As many as possible, such that each record is still read before it expires. */
-  #roundsPerAudit(ledger: Ledger): number {
+  #roundsPerAudit(kept: KeptLog): number {
     // Its records are also to be read between their upload and their expiry.
-    if (ledger === this.#archived) return 1;
-    const { maxAgeMs, keys } = ledger.keeping;
+    if (kept === this.#archived) return 1;
+    const { maxAgeMs, keys } = kept.keeping;
     const { stepMs, growthMs } = this.#settings;
     const everyMs = maxAgeMs ?? (keys === undefined ? growthMs : dayMs);
     return Math.max(1, Math.floor(everyMs / stepMs - 0.25));
@@ -149,7 +144,7 @@ export class Workload {
 
   #appendOrders(key: string, count: number): Promise<void> {
     const orders = this.#orders!;
-    return this.#with.accounts.append(this.#ledgers.get(orders.partitionOf(key).name)!, count, (records) =>
+    return this.#with.accounts.append(this.#logs.get(orders.partitionOf(key).name)!, count, (records) =>
       orders.appendBatch(records.map(({ value }) => ({ key, value }))),
     );
   }
@@ -157,11 +152,10 @@ export class Workload {
   /** Creates some logs and a group that reads them, and deletes all again. */
   async #chat(round: number): Promise<void> {
     const { client, accounts } = this.#with;
-    const chats = this.#ledgersOf(`chats/${round}/`, chatsPerRound, {});
+    const chats = this.#logsOf(`chats/${round}/`, chatsPerRound, {});
     await forEach(chats, chatsPerRound, async (chat) => {
       await client.logs.create(chat.log);
       await accounts.append(chat, 10);
-      chat.settle();
       await accounts.audit(chat);
     });
     const group = `readers-${round}`;
@@ -176,15 +170,15 @@ export class Workload {
     await forEach(chats, chatsPerRound, ({ log }) => client.logs.delete(log));
   }
 
-  #add(prefix: string, count: number, keeping: Keeping): Ledger[] {
-    const ledgers = this.#ledgersOf(prefix, count, keeping);
-    for (const ledger of ledgers) this.#ledgers.set(ledger.log, ledger);
-    return ledgers;
+  #add(prefix: string, count: number, keeping: Keeping): KeptLog[] {
+    const logs = this.#logsOf(prefix, count, keeping);
+    for (const kept of logs) this.#logs.set(kept.log, kept);
+    return logs;
   }
 
-  #ledgersOf(prefix: string, count: number, keeping: Keeping): Ledger[] {
+  #logsOf(prefix: string, count: number, keeping: Keeping): KeptLog[] {
     const ageMs = (): number => this.#with.calendar.ageMs;
-    return Array.from({ length: Math.ceil(count) }, (_, at) => new Ledger(`${prefix}${at}`, keeping, ageMs));
+    return Array.from({ length: Math.ceil(count) }, (_, at) => new KeptLog(`${prefix}${at}`, keeping, ageMs));
   }
 }
 

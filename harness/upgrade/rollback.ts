@@ -2,7 +2,7 @@ import { deepStrictEqual } from 'node:assert';
 import { protocolNumbers } from '@commitlog/api/peer';
 import type { ProcessCluster } from '../cluster/process-cluster.js';
 import { judge } from '../faults/judge.js';
-import { Load } from '../faults/load.js';
+import { RecordedLoad } from '../faults/recorded-load.js';
 import { crashAndReplace } from './journal-crash.js';
 import type { BackedUpData } from './old-backup.js';
 import { currentRelease, protocolOf } from './release.js';
@@ -43,7 +43,7 @@ export async function upgradeAndRollBack(
     for (const each of handedBack) await each.work();
     await upgradeAtOnce(cluster);
   }
-  const load = await Load.start(cluster, { writers: 4, recordsPerBatch: 10 });
+  const load = await RecordedLoad.onDefault(cluster, { writers: 4, recordsPerBatch: 10 });
   await load.acknowledge(1000);
   deepStrictEqual((await statusOf(cluster)).protocol, protocol, 'expected the old protocol number');
   const leader = await cluster.leader(3);

@@ -6,7 +6,7 @@ import { recordBytesMaxLargest } from '@commitlog/record';
 import { type NodeProcess, ProcessCluster } from '../cluster/process-cluster.js';
 import { until } from '../cluster/waiting.js';
 import { type Judgement, judge } from '../faults/judge.js';
-import { Load } from '../faults/load.js';
+import { RecordedLoad } from '../faults/recorded-load.js';
 import { isCaughtUp } from '../faults/stage.js';
 import { AgedCarrier } from './aged-carrier.js';
 import { BucketData } from './bucket-data.js';
@@ -135,7 +135,7 @@ async function underLoad(
   }
   const group = named && (await MixedGroup.start(cluster, release));
   const partitioned = named && (await PartitionedLog.start(cluster, release));
-  const load = await Load.start(cluster, { writers: 4, recordsPerBatch: 10 });
+  const load = await RecordedLoad.onDefault(cluster, { writers: 4, recordsPerBatch: 10 });
   const clients = [
     await SdkClient.start('the old SDK', release, cluster, load.history),
     await SdkClient.start('the new SDK', currentRelease, cluster, load.history),
@@ -259,7 +259,7 @@ async function writeAndBackUp(
 }
 
 /** Larger records are refused before the limit is raised, and taken after it. */
-async function raiseRecordLimit(cluster: ProcessCluster, { history }: Load): Promise<void> {
+async function raiseRecordLimit(cluster: ProcessCluster, { history }: RecordedLoad): Promise<void> {
   const client = 'large records';
   const value = `${client} 0`;
   const produce = async (): Promise<bigint> => {

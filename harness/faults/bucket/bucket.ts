@@ -8,11 +8,11 @@ import type { NodeProcess, ProcessCluster } from '../../cluster/process-cluster.
 import { restoreCluster } from '../../cluster/restore.js';
 import { connectSdk } from '../../cluster/sdk.js';
 import { eventually, until, within } from '../../cluster/waiting.js';
-import type { Findings } from '../../soak/ledger.js';
+import { type Counts, combine, isClean } from '../../load/checker.js';
 import { LargeLog } from './large-log.js';
 
-/** `lost` and `duplicated` are those of the worst reader. */
-export interface BucketOutcome extends Findings {
+/** The counts are those of the worst reader. */
+export interface BucketOutcome extends Counts {
   readonly acknowledged: number;
   readonly archivedBytes: number;
   /** The size of each node's disk. */
@@ -83,11 +83,10 @@ export async function runBucket(
   await step('a restore', restoreCluster(cluster, backup, { flags: ['--archive', url], environment }));
   const ofRestored = await step('a read of the restored log', log.readBySdk(await connect()));
 
-  const worst = (count: keyof Findings): number => Math.max(bySdk[count], byKafka[count], ofRestored[count]);
+  const counts = combine([bySdk, byKafka, ofRestored], (all) => Math.max(...all));
   const { acknowledged } = log;
-  const [lost, duplicated] = [worst('lost'), worst('duplicated')];
   const restored = acknowledged - ofRestored.lost;
-  return { acknowledged, lost, duplicated, archivedBytes, diskBytes, restored, passed: lost + duplicated === 0 };
+  return { acknowledged, ...counts, archivedBytes, diskBytes, restored, passed: isClean(counts) };
 }
 
 /** Kills nodes while appends and uploads are running, and starts them again. */
@@ -122,7 +121,7 @@ async function replaceDisk({ cluster, client, log, diskBytes }: BucketStage): Pr
 async function loseBucket({ cluster, client, log, server, diskBytes }: BucketStage): Promise<void> {
   const archivedBytes = (): Promise<number> => cluster.total('commitlog_archive_bytes');
   await server.stop();
-  const archivedRead = log.numbers(client, 0);
+  const archivedRead = log.records(client, 0);
   const firstRecord = archivedRead.next();
   // The failure is reported below.
   firstRecord.catch(() => {});
@@ -131,12 +130,12 @@ async function loseBucket({ cluster, client, log, server, diskBytes }: BucketSta
   const warns = async (): Promise<boolean> =>
     (await runCommand(cluster, ['cluster', 'status'])).includes('wait for the archive');
   await until('the status warns of the backlog', warns, { pauseMs: 2000 });
-  for await (const number of log.numbers(client, next)) assert.equal(number, next++);
+  for await (const { number } of log.records(client, next)) assert.equal(number, next++);
   assert.equal(next, log.acknowledged);
 
   const before = await archivedBytes();
   await server.start();
-  assert.equal((await firstRecord).value, 0);
+  assert.equal((await firstRecord).value?.number, 0);
   await archivedRead.return(undefined);
   await until('uploads resume', async () => (await archivedBytes()) > before, { pauseMs: 500 });
 }

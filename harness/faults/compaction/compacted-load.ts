@@ -7,6 +7,7 @@ import { leaderOf } from '../../cluster/log-leader.js';
 import type { NodeProcess, ProcessCluster } from '../../cluster/process-cluster.js';
 import { connectSdk, sdkSettingsOf } from '../../cluster/sdk.js';
 import { until } from '../../cluster/waiting.js';
+import { Load } from '../../load/load.js';
 import { responsesOf } from '../stored-log.js';
 import { type KeyedRecord, type KeyFault, KeyHistory, labelOf } from './key-history.js';
 import { TableProcess } from './table-process.js';
@@ -47,7 +48,8 @@ export class CompactedLoad {
   readonly #history = new KeyHistory();
   readonly #faults: KeyFault[] = [];
   #table: TableProcess | undefined;
-  #writer: { readonly abort: AbortController; readonly done: Promise<void> } | undefined;
+  /** The SDK must not report an error: it retries until its deadline. */
+  #writer: Load = new Load();
   #steps = 0;
 
   private constructor(cluster: ProcessCluster, sdk: Commitlog) {
@@ -135,7 +137,7 @@ export class CompactedLoad {
   /** Checks once more, and adds the results to those of the other logs. */
   async finish(others: Totals): Promise<Totals & { readonly revived: number }> {
     await this.check('at the end');
-    await this.#stopWriter();
+    await this.#writer.stop();
     for (const { kind, text } of this.#faults.slice(0, shownMax)) console.log(`${kind}: ${text}`);
     const countOf = (kind: KeyFault['kind']): number => this.#faults.filter((fault) => fault.kind === kind).length;
     return {
@@ -148,7 +150,7 @@ export class CompactedLoad {
   }
 
   async stop(): Promise<void> {
-    this.#writer?.abort.abort();
+    this.#writer.abort();
     this.#table?.stop();
     // It waits for pending appends, which a failed cluster never answers.
     await Promise.race([this.#sdk.close(), sleep(1000)]);
@@ -173,26 +175,14 @@ export class CompactedLoad {
 
   /** While no append is in flight, the history has exactly the committed records. */
   async #whilePaused(act: () => Promise<void>): Promise<void> {
-    await this.#stopWriter();
+    await this.#writer.stop();
     await act();
     this.#startWriter();
   }
 
   #startWriter(): void {
-    const abort = new AbortController();
-    const write = async (): Promise<void> => {
-      for (; !abort.signal.aborted; await sleep(stepPauseMs)) await this.#write(this.#nextStep());
-    };
-    const done = write();
-    // Avoid an unhandled rejection until the next check awaits this promise.
-    done.catch(() => {});
-    this.#writer = { abort, done };
-  }
-
-  /** @throws the writer's error. The SDK must not report one: it retries until its deadline */
-  async #stopWriter(): Promise<void> {
-    this.#writer?.abort.abort();
-    await this.#writer?.done;
+    this.#writer = new Load();
+    this.#writer.repeat(stepPauseMs, () => this.#write(this.#nextStep()));
   }
 
   #nextStep(): readonly Change[] {

@@ -1,6 +1,6 @@
 /** What the producers for Node.js share. `producer-process.ts` describes their input and output. */
 import { createInterface } from 'node:readline';
-import type { TopicShape } from './tally.js';
+import type { TopicShape } from './topic.js';
 
 const [settingsText = '', partitions, records, valueBytes] = process.argv.slice(2);
 

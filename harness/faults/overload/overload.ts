@@ -7,10 +7,11 @@ import { peakRssMbOf } from '../../cluster/process-use.js';
 import { connectSdk, sdkSettingsOf } from '../../cluster/sdk.js';
 import { until, within } from '../../cluster/waiting.js';
 import { javaProgram, pythonProgram } from '../../kafka-clients/installers.js';
+import { type Counts, combine, isClean, textOf } from '../../load/checker.js';
 import { ProducerProcess } from './producer-process.js';
-import { type Counts, sumOf } from './tally.js';
 
 export interface OverloadOutcome extends Counts {
+  readonly acknowledged: number;
   /** Errors of Kafka's clients, also those that they retry, and failed appends of the SDK. */
   readonly refused: number;
   /** Campaigns for a new term, except for a group's first leader and for transfers. */
@@ -59,15 +60,15 @@ export async function runOverload(
   for (const [at, producer] of producers.entries()) counts.push(await judge(producer, refusals[at]!));
   const [ofSdk = 0, ...ofKafka] = refusals;
   const total = {
-    ...sumOf(counts),
+    acknowledged: sum(producers.map(acknowledgedBy)),
+    ...combine(counts, sum),
     // The clients also count timeouts. The nodes also count errors that a client hides.
     refused: ofSdk + Math.max(sum(ofKafka), await kafkaErrorsOf(cluster)),
     elections: (await electionsOf(cluster)) - electionsBefore,
     peakRssMb: Math.max(...(await peakRssMbOf(cluster.nodes))),
   };
   await requireCountedElection(cluster);
-  const { lost, duplicated, reordered, refused, elections } = total;
-  return { ...total, passed: lost + duplicated + reordered + refused + elections === 0 };
+  return { ...total, passed: isClean(total) && total.refused + total.elections === 0 };
 }
 
 /** By the client's name. The SDK is the first. */
@@ -83,22 +84,25 @@ async function commandsOf(cluster: ProcessCluster): Promise<Record<string, reado
   };
 }
 
-async function judge({ name, topics }: ProducerProcess, refused: number): Promise<Counts> {
+function acknowledgedBy({ topics }: ProducerProcess): number {
+  return sum([...topics.values()].map(({ ledger }) => ledger.acknowledged));
+}
+
+async function judge(producer: ProducerProcess, refused: number): Promise<Counts> {
+  const { name, topics } = producer;
   const all: Counts[] = [];
   for (const topic of topics.values()) {
     // A batch that has timed out may have been stored after the first read.
     await topic.read();
-    const { counts } = topic.tally;
-    if (counts.lost + counts.duplicated + counts.reordered > 0) console.log(`${topic.name}: ${textOf(counts)}`);
+    const { counts } = topic;
+    if (!isClean(counts)) console.log(`${topic.name}: ${textOf(counts)}`);
     all.push(counts);
   }
-  const total = sumOf(all);
-  console.log(`${name}: ${topics.size} topics, ${textOf(total)}, ${refused} refused`);
+  const total = combine(all, sum);
+  console.log(
+    `${name}: ${topics.size} topics, ${acknowledgedBy(producer)} acknowledged, ${textOf(total)}, ${refused} refused`,
+  );
   return total;
-}
-
-function textOf({ acknowledged, lost, duplicated, reordered }: Counts): string {
-  return `${acknowledged} acknowledged, ${lost} lost, ${duplicated} duplicated, ${reordered} reordered`;
 }
 
 /** Batches of Kafka's clients that the nodes have answered with an error. */

@@ -59,7 +59,7 @@ export class ProducerProcess {
     let upcoming = this.#create();
     for await (const line of createInterface({ input: this.#child.stdout! })) {
       const [word, first = '', second] = line.split(' ');
-      if (word === 'failed') this.topics.get(first)!.tally.failed(Number(second));
+      if (word === 'failed') this.topics.get(first)!.noteFailed(Number(second));
       else if (word === 'full') this.#read(this.topics.get(first)!);
       else if (word === 'next') {
         const [topic] = await Promise.all([upcoming, this.#reads.at(-unreadMax)]);
@@ -88,6 +88,7 @@ export class ProducerProcess {
   }
 
   #read(topic: Topic): void {
+    topic.noteFull();
     const read = async (): Promise<void> => {
       await this.#reads.at(-1);
       await topic.read();

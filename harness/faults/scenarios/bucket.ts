@@ -1,4 +1,9 @@
-import type { BucketScenario } from '../stage.js';
+import { runBucket } from '../bucket/bucket.js';
+import type { OwnScenario } from '../stage.js';
 
-/** An archived log outgrows the disks: see `../bucket/bucket.ts`. */
-export const bucket: BucketScenario = { name: 'bucket', isBucket: true, needs: ['disks', 'bucket'] };
+/** An archived log outgrows the disks. */
+export const bucket: OwnScenario = {
+  name: 'bucket',
+  needs: ['disks', 'bucket'],
+  run: (site) => runBucket(site.cluster, site.bucket!, site.cleanups),
+};

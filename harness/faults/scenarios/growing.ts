@@ -1,4 +1,5 @@
-import type { GrowingScenario } from '../stage.js';
+import { runGrowing } from '../growing/growing.js';
+import type { OwnScenario } from '../stage.js';
 
-/** A log gets more partitions under load: see `../growing/growing.ts`. */
-export const growing: GrowingScenario = { name: 'growing', isGrowing: true };
+/** A log gets more partitions under load. */
+export const growing: OwnScenario = { name: 'growing', run: ({ cluster, cleanups }) => runGrowing(cluster, cleanups) };

@@ -1,4 +1,5 @@
 import type { NodeProcess } from '../../cluster/process-cluster.js';
+import { installKafkaClients } from '../kafka/kafka-load.js';
 import { losePower, pause, restorePower, type Scenario, type Stage } from '../stage.js';
 
 type Fault = (stage: Stage, node: NodeProcess) => Promise<void>;
@@ -15,6 +16,7 @@ export const kafkaClients: Scenario = {
   isSdk: true,
   hasReaders: false,
   hasKafka: true,
+  install: installKafkaClients,
   cycle: async (stage) => {
     const { cluster, kafka, number } = stage;
     const leader = await cluster.leader(3);

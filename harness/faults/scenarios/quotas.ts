@@ -1,4 +1,9 @@
-import type { QuotasScenario } from '../stage.js';
+import { quotasCluster, runQuotas } from '../quotas.js';
+import type { OwnScenario } from '../stage.js';
 
-/** No fault, but greedy clients of each protocol under a quota: see `../quotas.ts`. */
-export const quotas: QuotasScenario = { name: 'quotas', isQuotas: true };
+/** No fault, but greedy clients of each protocol under a quota. */
+export const quotas: OwnScenario = {
+  name: 'quotas',
+  settings: quotasCluster,
+  run: ({ cluster, cleanups }) => runQuotas(cluster, cleanups),
+};

@@ -1,4 +1,8 @@
-import type { SharesScenario } from '../stage.js';
+import { runShares } from '../shares/shares.js';
+import type { OwnScenario } from '../stage.js';
 
-/** Workers share the keys of one log through kills: see `../shares/shares.ts`. */
-export const shares: SharesScenario = { name: 'shares', isShares: true };
+/** Workers share the keys of one log through kills. */
+export const shares: OwnScenario = {
+  name: 'shares',
+  run: ({ cluster, cleanups }) => runShares(cluster, cluster.dir, cleanups),
+};

@@ -1,10 +1,13 @@
-import type { TransactionsScenario } from '../stage.js';
+import type { OwnScenario } from '../stage.js';
+import { runTransactions } from '../transactions/transactions.js';
 
-/** Clients transfer money between logs through faults: see `../transactions/transactions.ts`. */
-export const transactions: TransactionsScenario = {
+/** Clients transfer money between logs through faults. */
+export const transactions: OwnScenario = {
   name: 'transactions',
-  isTransactions: true,
   needs: 'network',
   // Each account moves to its own Raft group while it has open transactions.
   flags: ['--small-log-max-bytes', '64 KiB'],
+  settings: { hasKafka: true },
+  run: ({ cluster, network, options, cleanups }) =>
+    runTransactions({ cluster, network: network!, cycles: options.cycles }, cleanups),
 };

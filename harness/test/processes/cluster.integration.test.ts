@@ -9,7 +9,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vites
 import { type NodeProcess, ProcessCluster } from '../../cluster/process-cluster.js';
 import { sdkSettingsOf } from '../../cluster/sdk.js';
 import { judge } from '../../faults/judge.js';
-import { Load } from '../../faults/load.js';
+import { RecordedLoad } from '../../faults/recorded-load.js';
 import { TraceRecorder } from '../../faults/trace-recorder.js';
 import { leaveTimeline } from './leave-timeline.js';
 
@@ -35,7 +35,7 @@ describe('three processes with certificates', () => {
   });
 
   /** No record may be lost, doubled, reordered or different on two nodes. */
-  async function judged(load: Load): Promise<void> {
+  async function judged(load: RecordedLoad): Promise<void> {
     await load.stop();
     await load.collect();
     const { problems, passed } = judge(load.history);
@@ -172,7 +172,7 @@ describe('three processes with certificates', () => {
   });
 
   it('a killed leader under load: another one leads, and all nodes have every acknowledged record once', async () => {
-    const load = await Load.start(cluster, { writers: 4, recordsPerBatch: 5 });
+    const load = await RecordedLoad.onDefault(cluster, { writers: 4, recordsPerBatch: 5 });
     await load.acknowledge(200);
     const leader = await cluster.leader();
     await cluster.signal(leader, 'SIGKILL');
@@ -183,7 +183,7 @@ describe('three processes with certificates', () => {
   });
 
   it('all nodes killed under load: after a restart all have every acknowledged record once', async () => {
-    const load = await Load.start(cluster, { writers: 4, recordsPerBatch: 5 });
+    const load = await RecordedLoad.onDefault(cluster, { writers: 4, recordsPerBatch: 5 });
     await load.acknowledge(200);
     await Promise.all(cluster.nodes.map((node) => cluster.signal(node, 'SIGKILL')));
     await cluster.start(...cluster.nodes);
@@ -192,7 +192,7 @@ describe('three processes with certificates', () => {
   });
 
   it('a leader that stops under load transfers leadership, exits with 0, and loses no record', async () => {
-    const load = await Load.start(cluster, { writers: 4, recordsPerBatch: 5 });
+    const load = await RecordedLoad.onDefault(cluster, { writers: 4, recordsPerBatch: 5 });
     await load.acknowledge(200);
     const leader = await cluster.leader(3);
     expect(await cluster.signal(leader, 'SIGTERM')).toBe(0);
@@ -203,7 +203,7 @@ describe('three processes with certificates', () => {
   });
 
   it('a leader that is asked twice to stop exits at once, and loses no record', async () => {
-    const load = await Load.start(cluster, { writers: 4, recordsPerBatch: 5 });
+    const load = await RecordedLoad.onDefault(cluster, { writers: 4, recordsPerBatch: 5 });
     await load.acknowledge(200);
     const leader = await cluster.leader(3);
     const process = leader.process!;

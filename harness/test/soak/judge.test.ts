@@ -1,40 +1,32 @@
 import { expect, test } from 'vitest';
 import { type Counts, driftOf, problemsOf, type Sample } from '../../soak/judge.js';
-import { type Keeping, Ledger } from '../../soak/ledger.js';
+import { type Keeping, KeptLog } from '../../soak/kept-log.js';
 
 /** The records 0 to 2 were sent at the time 0, and 3 to 5 at 100. Record 6 is in flight. */
-function ledgerAt(nowMs: number, keeping: Keeping): Ledger {
+function logAt(nowMs: number, keeping: Keeping): KeptLog {
   let ageMs = 0;
-  const ledger = new Ledger('orders', keeping, () => ageMs);
-  for (ageMs of [0, 100]) {
-    ledger.take(3);
-    ledger.settle();
-  }
+  const log = new KeptLog('orders', keeping, () => ageMs);
+  for (ageMs of [0, 100]) for (const record of log.take(3)) log.ledger.note(record, 'acknowledged');
   ageMs = nowMs;
-  ledger.take(1);
-  return ledger;
+  log.take(1);
+  return log;
 }
 
-test.each<[string, Keeping, number[], number, number]>([
-  ['all acknowledged records', {}, [0, 1, 2, 3, 4, 5], 0, 0],
-  ['a record in flight', {}, [0, 1, 2, 3, 4, 5, 6], 0, 0],
-  ['no records', {}, [], 6, 0],
-  ['gaps at its start, middle and end', {}, [1, 3, 4], 3, 0],
-  ['a repeated batch', {}, [0, 1, 2, 1, 2, 3, 4, 5], 0, 2],
-  ['records out of order', {}, [0, 2, 1, 3, 4, 5], 1, 1],
-  ['a record that was never sent', {}, [0, 1, 2, 3, 4, 5, 7], 0, 1],
-  ['expired records removed', { maxAgeMs: 200 }, [3, 4, 5], 0, 0],
-  ['records removed too early', { maxAgeMs: 201 }, [3, 4, 5], 3, 0],
-  ['replaced values removed', { keys: 3 }, [1, 4, 5], 0, 0],
-  ['the last value of a key removed', { keys: 3 }, [1, 5], 1, 0],
-])('judges a log with %s', async (_what, keeping, stored, lost, duplicated) => {
-  expect(await ledgerAt(200, keeping).compare(stored)).toEqual({ lost, duplicated });
-});
-
-test('accepts that the record of a failed append is stored or not', async () => {
-  const ledger = ledgerAt(200, {});
-  ledger.noteFailed([1, 2]);
-  expect(await ledger.compare([0, 2, 3, 4, 5])).toEqual({ lost: 0, duplicated: 0 });
+test.each<[string, Keeping, number[], object]>([
+  ['all acknowledged records', {}, [0, 1, 2, 3, 4, 5], {}],
+  ['a record in flight', {}, [0, 1, 2, 3, 4, 5, 6], {}],
+  ['no records', {}, [], { lost: 6 }],
+  ['gaps at its start, middle and end', {}, [1, 3, 4], { lost: 3 }],
+  ['a repeated batch', {}, [0, 1, 2, 1, 2, 3, 4, 5], { duplicated: 2 }],
+  ['records out of order', {}, [0, 2, 1, 3, 4, 5], { reordered: 1 }],
+  ['a record that was never sent', {}, [0, 1, 2, 3, 4, 5, 7], { invented: 1 }],
+  ['expired records removed', { maxAgeMs: 200 }, [3, 4, 5], {}],
+  ['records removed too early', { maxAgeMs: 201 }, [3, 4, 5], { lost: 3 }],
+  ['replaced values removed', { keys: 3 }, [1, 4, 5], {}],
+  ['the last value of a key removed', { keys: 3 }, [1, 5], { lost: 1 }],
+])('judges a log with %s', async (_what, keeping, stored, found) => {
+  const counts = await logAt(200, keeping).compare(stored.map((number) => ({ key: 'orders', number })));
+  expect(counts).toEqual({ lost: 0, duplicated: 0, reordered: 0, invented: 0, ...found });
 });
 
 test('divides the mean of the last quarter by that of the second', () => {
