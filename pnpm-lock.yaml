@@ -390,6 +390,9 @@ importers:
       '@commitlog/runtime':
         specifier: workspace:^
         version: link:../packages/runtime
+      '@commitlog/simulation':
+        specifier: workspace:^
+        version: link:../packages/simulation
       '@commitlog/timeline':
         specifier: workspace:^
         version: link:../packages/timeline

@@ -22,11 +22,13 @@ interface Append {
   readonly endMs: number;
 }
 
-/** Runs writers and other programs until they are stopped, and reports the first that fails. */
+/** Runs writers and other programs until they are stopped, or until one of them fails. */
 export class Load {
   /** Number of records. */
   acknowledged = 0;
   readonly #abort: AbortController = new AbortController();
+  /** Aborts when the load is stopped, or when a program has failed. */
+  readonly stopped: AbortSignal = this.#abort.signal;
   readonly #running: Promise<void>[] = [];
   /** Of all writers, in the order of their ends. */
   readonly #appends: Append[] = [];
@@ -34,15 +36,16 @@ export class Load {
   #failure: { readonly error: unknown } | undefined;
 
   constructor() {
-    setMaxListeners(0, this.#abort.signal);
+    setMaxListeners(0, this.stopped);
   }
 
   /** Starts a program, which must end when the signal aborts. */
   run(program: (signal: AbortSignal) => Promise<unknown>): void {
     const note = (error: unknown): void => {
       this.#failure ??= { error };
+      this.abort();
     };
-    this.#running.push(program(this.#abort.signal).then(() => {}, note));
+    this.#running.push(program(this.stopped).then(() => {}, note));
   }
 
   /** Starts a program that takes one step after the other, with a pause after each. */

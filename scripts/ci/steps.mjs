@@ -100,10 +100,10 @@ const housekeepingSeeds = 3;
 const gossipSeeds = 15;
 
 /**
- * Short scenarios that no test of the agent covers, and that need no disks. They run the bundle. As
- * root, they cut a network of their own, for which they need `ip`.
+ * Short scenarios that no test of the agent covers. They run the bundle. As root, they cut a
+ * network of their own, for which they need `ip`. `everything` also needs its own disks, and Java.
  */
-const faults = ['pause-leader', 'total-power-loss', 'one-way-partition', 'wipe-disk', 'flip-byte'];
+const faults = ['pause-leader', 'total-power-loss', 'one-way-partition', 'wipe-disk', 'flip-byte', 'everything'];
 
 /**
  * A prefix for a command. As root, it installs a Debian package unless its program is there. If it
@@ -114,6 +114,7 @@ const faults = ['pause-leader', 'total-power-loss', 'one-way-partition', 'wipe-d
 const install = (program, name) =>
   `[ $(id -u) != 0 ] || command -v ${program} >&2 || (apt-get update && apt-get install -y --no-install-recommends ${name}) >&2;`;
 const installIproute = install('ip', 'iproute2');
+const installJava = `${install('javac', 'default-jdk-headless')} ${install('mvn', 'maven')}`;
 const installChromium = install('chromium', 'chromium');
 
 const released = JSON.parse(readFileSync(join(root, 'scripts/released.json'), 'utf8'));
@@ -237,8 +238,8 @@ const afterBuild = [
   {
     name: 'faults',
     of: 'harness',
-    what: 'three processes under load whose leader, network or disk fails',
-    command: `${installIproute} node --conditions=@commitlog/source --import tsx harness/faults/main.ts ${faults.join(' ')} --cycles 1 --records 1000 --json`,
+    what: 'three processes under load whose leader, network or disk fails, and all features at once',
+    command: `${installIproute} ${installJava} node --conditions=@commitlog/source --import tsx harness/faults/main.ts ${faults.join(' ')} --cycles 1 --records 1000 --seconds 45 --json`,
     judged: everyScenarioPassed,
   },
   {

@@ -4,6 +4,7 @@ import { bucket } from './bucket.js';
 import { compaction } from './compaction.js';
 import { cutOffLeader } from './cut-off-leader.js';
 import { drainUnderLoad } from './drain-under-load.js';
+import { everything } from './everything.js';
 import { flipByteOfSegment } from './flip-byte.js';
 import { freezeDisk } from './freeze-disk.js';
 import { fullDisk } from './full-disk.js';
@@ -64,6 +65,7 @@ export const scenarios: readonly AnyScenario[] = [
   shares,
   quotas,
   transactions,
+  everything,
   bucket,
   manyLogsKill,
   drainUnderLoad,

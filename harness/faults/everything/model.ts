@@ -1,0 +1,168 @@
+import { until } from '../../cluster/waiting.js';
+import type { Checker } from '../../load/checker.js';
+import { Ledger, type Numbered } from '../../load/ledger.js';
+
+/**
+ * How a rule of the model is broken:
+ *
+ * 1. An acknowledged record is readable, once and in order, unless a command has removed it. It is
+ *    `lost` if it is missing or out of order. A second copy, an aborted record and a repeat that
+ *    the manual does not allow are `duplicated`.
+ * 2. No reader or group skips a record without being told: `skipped`.
+ * 3. A command that succeeds has had its effect: `withoutEffect`.
+ * 4. On a healthy cluster, every valid command succeeds in time (`failedCommands`), and all
+ *    programs keep running and catch up (`stuck`).
+ */
+export type Fault = 'lost' | 'duplicated' | 'skipped' | 'withoutEffect' | 'failedCommands' | 'stuck';
+
+/** What "in time" means: an open transaction, a failover and a quota together take less. */
+export const patienceMs = 120_000;
+/** Of each kind of fault. */
+const printedMax = 10;
+
+/** A time in which calls may fail, such as while a node is down. */
+export class Outage {
+  #depth = 0;
+  #endMs = Number.NEGATIVE_INFINITY;
+
+  async during<T>(work: () => Promise<T>): Promise<T> {
+    this.#depth += 1;
+    try {
+      return await work();
+    } finally {
+      this.#depth -= 1;
+      this.#endMs = performance.now();
+    }
+  }
+
+  /** Whether there was one at any time from `sinceMs` until now. */
+  wasSince(sinceMs: number): boolean {
+    return this.#depth > 0 || this.#endMs >= sinceMs;
+  }
+}
+
+/** Runs one piece of work at a time, in the order of the calls. */
+export class Turns {
+  #last: Promise<unknown> = Promise.resolve();
+
+  take<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#last.then(work);
+    this.#last = result.catch(() => {
+      // The caller gets the error.
+    });
+    return result;
+  }
+}
+
+/** What the users of one log may expect of it. */
+export class PromisedLog {
+  readonly name: string;
+  readonly ledger: Ledger = new Ledger();
+  /** From its deletion until its restore. */
+  readonly absence: Outage = new Outage();
+  /** For commands, which are valid only while the log exists. */
+  readonly turns: Turns = new Turns();
+  /** The records that trims have removed. */
+  readonly trimmed: Numbered[] = [];
+  /** Called before a restore, with the time at which its backup began. */
+  readonly onRestore: ((backupMs: number) => void)[] = [];
+  #backup: { readonly beganMs: number; readonly records: ReadonlySet<string> } | undefined;
+
+  constructor(name: string) {
+    this.name = name;
+  }
+
+  /** Call this before a backup, and the function that it returns if the backup has succeeded. */
+  beginBackup(): () => void {
+    const backup = { beganMs: performance.now(), records: new Set(this.ledger.records('acknowledged').map(idOf)) };
+    return () => {
+      if (!this.absence.wasSince(backup.beganMs)) this.#backup = backup;
+    };
+  }
+
+  /** Gives up all that was sent since the last backup began. A restore may have more, or not. */
+  giveUpSinceBackup(): void {
+    const { records } = this.#backup!;
+    for (const record of this.ledger.records('sent', 'acknowledged')) {
+      if (!records.has(idOf(record))) this.ledger.note(record, 'optional');
+    }
+  }
+
+  announceRestore(): void {
+    for (const listener of this.onRestore) listener(this.#backup!.beganMs);
+  }
+
+  trim(records: readonly Numbered[]): void {
+    for (const record of records) this.ledger.note(record, 'optional');
+    this.trimmed.push(...records);
+  }
+}
+
+/** Knows what the manual has promised each user, and counts the promises that were broken. */
+export class Model {
+  readonly counts: Record<Fault, number> = {
+    lost: 0,
+    duplicated: 0,
+    skipped: 0,
+    withoutEffect: 0,
+    failedCommands: 0,
+    stuck: 0,
+  };
+  /** Partitioned. Nearly all features meet here. */
+  readonly orders: PromisedLog = new PromisedLog('orders');
+  /** Compacted. */
+  readonly customers: PromisedLog = new PromisedLog('customers');
+  readonly #note: (line: string) => void;
+  readonly #reported: Fault[] = [];
+
+  /** @param note gets every finding. The first ones are also printed */
+  constructor(note: (line: string) => void) {
+    this.#note = note;
+  }
+
+  report(fault: Fault, text: string, count = 1): void {
+    this.counts[fault] += count;
+    this.#note(`${fault}: ${text}`);
+    this.#reported.push(fault);
+    if (this.#reported.filter((each) => each === fault).length <= printedMax) console.log(`${fault}: ${text}`);
+  }
+
+  /** Counts the records, if there are any, and names the first ones. */
+  reportRecords(fault: Fault, text: string, records: readonly Numbered[]): void {
+    if (records.length === 0) return;
+    this.report(
+      fault,
+      `${text}: ${records.length}, such as ${records.slice(0, 5).map(idOf).join(', ')}`,
+      records.length,
+    );
+  }
+
+  /**
+   * Counts the error of a call that began at `sinceMs`, unless its log was purged. The fault of one
+   * node is no excuse, because the programs wait longer than a failover takes.
+   */
+  reportError(who: string, log: PromisedLog | undefined, sinceMs: number, error: unknown): void {
+    if (!log?.absence.wasSince(sinceMs)) this.report('stuck', `${who} has failed: ${error}`);
+  }
+
+  /** Waits for a condition, and counts a fault unless it holds in time. */
+  async expect(fault: Fault, what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+    await until(what, holds, { timeoutMs: patienceMs, pauseMs: 250 }).catch(({ message, cause }: Error) =>
+      this.report(fault, cause === undefined ? message : `${message}: ${cause}`),
+    );
+  }
+
+  /** Waits until a reader has all records. Those that it has passed over count as skipped. */
+  async catchUp(who: string, checker: Checker, missing = (): Numbered[] => checker.missing()): Promise<void> {
+    await until('', () => missing().length === 0, { timeoutMs: patienceMs, pauseMs: 250 }).catch(() => {
+      const passed = missing().filter((record) => checker.hasReached(record));
+      this.reportRecords('skipped', `records that ${who} has passed over`, passed);
+      const ahead = missing().filter((record) => !checker.hasReached(record));
+      this.reportRecords('stuck', `records that ${who} has not reached`, ahead);
+    });
+  }
+}
+
+export function idOf({ key, number }: Numbered): string {
+  return `${key}#${number}`;
+}
