@@ -53,6 +53,26 @@ it('restores all partitions of a log that was deleted during a run', async () =>
   expect((await restoreLog(place, client, { name: 'orders' })).logs).toHaveLength(20);
 });
 
+it('completes a run during which a log grows and is then deleted', async () => {
+  const { place, client, erase } = await started();
+  await client.logs.create('orders', { partitions: 1 });
+  await client.log('orders').append(Buffer.from('tea'));
+  await backUp(place, client);
+
+  const open = Reflect.get(DirectoryChange.prototype, 'open');
+  const opened: string[] = [];
+  let erasing: Promise<void> | undefined;
+  vi.spyOn(DirectoryChange.prototype, 'open').mockImplementation(async function (this: DirectoryChange, ...args) {
+    if (opened.length === 0) await client.logs.change('orders', { partitions: 2 });
+    if (opened.includes(args[0])) erasing ??= erase('orders');
+    opened.push(args[0]);
+    await erasing;
+    return await open.apply(this, args);
+  });
+  expect(await backUp(place, client)).toMatchObject({ vanished: ['orders'], failures: [], isIncomplete: false });
+  expect((await restoreLog(place, client, { name: 'orders' })).logs).toHaveLength(1);
+});
+
 const denied = {
   read() {
     throw new CommitlogError('PERMISSION_DENIED', 'no rule');

@@ -210,7 +210,10 @@ export class BackupRun {
     const isOfDisk = error instanceof LogError || hasErrorCode(error, 'unwritable-file');
     const isOfAll = isOfDisk || (log.name === 'default' && error instanceof BrokenOff);
     if (!isExpected(error) || isOfAll) throw error;
-    this.#outcomeOf(log).error = error;
+    const outcome = this.#outcomeOf(log);
+    outcome.error = error;
+    // A deleted log has vanished, also if the run had copied it before and came back for more.
+    if (error.code === 'LOG_NOT_FOUND') delete outcome.updated;
     if (!isUnreached(error)) return;
     this.#asking ??= this.#with.askCluster().then(() => {
       this.#asking = undefined;
