@@ -128,7 +128,10 @@ export function logTrimCommand(parent: Command, invocation: Invocation): void {
     .option('--log <name>', 'the same as the argument', nonEmpty)
     .option('--dry-run', 'only print what would be deleted')
     .option('-y, --yes', 'trim a compacted log without asking')
-    .addHelpText('after', '\nExample:\n  commitlog log trim --before 1000000 --dry-run')
+    .addHelpText(
+      'after',
+      '\nRecords that were appended together are removed together, so a few earlier ones may stay.\n\nExample:\n  commitlog log trim --before 1000000 --dry-run',
+    )
     .action((name: string | undefined, options: TrimOptions) => trim(logOf(name, options), options, invocation));
 }
 
