@@ -374,7 +374,10 @@ it('needs no permissions of their own for the dead letters of a log', async () =
   await expect.poll(letters, patiently).toEqual([1]);
   await worker.close();
   await runAsTeam('backup', 'backup');
-  expect(await runAsTeam('log', 'restore', 'orders', '--from', 'backup', '--as', 'copy')).toMatchObject({ status: 0, err: '' });
+  expect(await runAsTeam('log', 'restore', 'orders', '--from', 'backup', '--as', 'copy')).toMatchObject({
+    status: 0,
+    err: '',
+  });
   expect(await letters()).toEqual([1, 1]);
 });
 
