@@ -179,7 +179,7 @@ export class TransactionTable {
   takeCommitted(): readonly GroupOffsets[] {
     return [...this.#committed].flatMap((id) => {
       const stored = this.#ids.get(id)!;
-      this.#decisions.set(id, operationOf(id, stored));
+      this.#noteDecision(id);
       this.set(id, { ...stored, unfinished: { ...stored.unfinished!, groups: [] } });
       const { groups } = stored.unfinished!;
       for (const { name, commits } of groups) {
@@ -197,6 +197,12 @@ export class TransactionTable {
     return { ids, decisions, operations: ids.map((id) => operationOf(id, this.#ids.get(id))) };
   }
 
+  /** A commit is stored with all its cursors, because the write that supersedes one may be lost. */
+  #noteDecision(id: string): void {
+    if (!this.#committed.has(id) || this.#decisions.has(id)) return;
+    this.#decisions.set(id, operationOf(id, this.#ids.get(id)));
+  }
+
   #pendingIdsOf(group: string): readonly string[] {
     return [...(this.#pending.get(group) ?? [])];
   }
@@ -211,6 +217,7 @@ export class TransactionTable {
       const before = this.#commitsOf(id, group);
       const commits = before.filter(({ log, order = 0 }) => order >= (orders.get(log) ?? 0));
       if (commits.length === before.length) continue;
+      this.#noteDecision(id);
       const stored = this.#ids.get(id)!;
       const groups = stored.unfinished!.groups.map((each) => (each.name === group ? { ...each, commits } : each));
       this.set(id, { ...stored, unfinished: { ...stored.unfinished!, groups } });

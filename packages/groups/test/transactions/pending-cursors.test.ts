@@ -112,6 +112,20 @@ it('keeps a pending cursor if the split write of a later commit is lost', async 
   expect(await test.offsets()).toEqual([5, 5]);
 });
 
+it('moves the cursors of a decision if a later commit of its round is lost', async () => {
+  const { test, producer } = await withPending({ writeOperationsMax: 1 });
+  test.beforeWrite = ([key]) => {
+    if (!key!.startsWith('groups/')) return;
+    test.leader = '';
+    throw new KvError('unknown', 'lost');
+  };
+  const calls = [test.calls.describe('app'), test.calls.end(producer, 'commit'), commitIn(test, 9)];
+  await test.result(Promise.allSettled(calls));
+  test.beforeWrite = () => {};
+  test.elect();
+  expect(await test.offsets()).toEqual([5, 5]);
+});
+
 it.each([
   ['earlier', 'commit', 3],
   ['later', 'commit', 3],
