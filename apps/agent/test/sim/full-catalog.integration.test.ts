@@ -48,11 +48,17 @@ class FullCatalogRun extends HealthyRun {
 
 class FullLeaderRun extends HealthyRun {
   result: object | undefined;
+  /** A node that is drained, although no other one can take its replicas. */
+  drained: 'leader' | 'follower' | undefined;
 
   protected async exercise(): Promise<void> {
     const { world, fleet } = this;
     await this.form([new Writer('orders', 3, { world, fleet })]);
     const leader = fleet.nodes.find((node) => ordersOn(node)?.member.isLeader)!;
+    const drained = this.drained === 'leader' ? leader : fleet.nodes.find((node) => node !== leader)!;
+    if (this.drained)
+      void leader.service!.logs.nodeRecords.setDraining(drained.node, true, new AbortController().signal);
+    await world.pass(3000);
     nearlyFill(leader);
     await world.pass(5000);
     const create = logsV1.CreateLogRequest.fromPartial({ log: 'other' });
@@ -67,11 +73,14 @@ class FullLeaderRun extends HealthyRun {
   }
 }
 
-async function outcomeOf(Run: typeof FullCatalogRun | typeof FullLeaderRun, changes: Partial<Plan> = {}) {
+async function outcomeOf(
+  Run: typeof FullCatalogRun | typeof FullLeaderRun,
+  { drained, ...changes }: Partial<Plan & Pick<FullLeaderRun, 'drained'>>,
+) {
   const { run, violation } = await runWorld(
     (others) => {
       const world = new World({ ...drawHealthyPlan('1'), ...changes }, { random: randomOf('1'), ...others });
-      return { world, run: new Run(world, new Sometimes(states)) };
+      return { world, run: Object.assign(new Run(world, new Sometimes(states)), { drained }) };
     },
     { drain: () => setImmediate() },
   );
@@ -83,6 +92,9 @@ it('removes old records although their only node is too full to follow the catal
   expect(outcome).toEqual({ leads: true, isBehind: true, firstOffset: 1 });
 });
 
-it('opens a producer although the leader of its log was too full to follow the catalog', async () => {
-  expect(await outcomeOf(FullLeaderRun)).toEqual({ leads: false });
-});
+it.each([undefined, 'leader', 'follower'] as const)(
+  'opens a producer although its leader was too full to follow the catalog (drained: %s)',
+  async (drained) => {
+    expect(await outcomeOf(FullLeaderRun, { drained })).toEqual({ leads: false });
+  },
+);

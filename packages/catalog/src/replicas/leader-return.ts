@@ -1,6 +1,5 @@
 import type { ReplicatedLog } from '@commitlog/replicated-log';
 import { type Clock, type Logger, type Random, randomBelow, type Timer } from '@commitlog/runtime';
-import type { Nodes } from '../placement/placement.js';
 import { preferredLeader } from '../placement/preferred-leader.js';
 import { memberOf } from '../records/catalog-records.js';
 import type { CatalogEntry, CatalogReplica } from '../records/catalog-types.js';
@@ -9,7 +8,7 @@ export interface LeaderReturnComponents {
   readonly log: Pick<ReplicatedLog, 'member'>;
   /** The log in this node's copy of the catalog. */
   readonly entry: () => CatalogEntry;
-  readonly nodes: () => Nodes;
+  readonly isFull?: ((node: string) => boolean) | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -61,12 +60,12 @@ export class LeaderReturn {
 
   /** Never throws. */
   async #transfer(): Promise<void> {
-    const { log, entry, nodes, logger } = this.#with;
+    const { log, entry, isFull, logger } = this.#with;
     const successor = this.#successor;
     if (successor === undefined) return;
     const member = memberOf(successor);
     const isReady = log.member.status.members.some((each) => each.member === member && each.isCaughtUp && !each.isFull);
-    if (!isReady || nodes().get(successor.node) === 'full') return;
+    if (!isReady || isFull?.(successor.node)) return;
     try {
       await log.member.transfer(member);
     } catch (error) {

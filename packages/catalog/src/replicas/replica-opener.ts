@@ -64,6 +64,8 @@ export interface ReplicaOpenerComponents
   readonly archive?: ClusterArchive;
   /** The nodes of the cluster. */
   readonly nodes: () => Nodes;
+  /** Whether a node has announced a full disk. Default: false. @internal */
+  readonly isFull?: (node: string) => boolean;
   readonly metrics: { problem(kind: string): void };
   /** Called when a log has a new leader. */
   readonly onLeader?: () => void;
@@ -183,7 +185,7 @@ export class ReplicaOpener {
 
   /** What a replica does while it leads. */
   #leaderTasks({ id, isCarrier }: CatalogLog, log: ReplicatedLog): Omit<OpenReplica, 'replica' | 'log'> {
-    const { register, currentEntry, carried, rules, nodes, store, logger } = this.#with;
+    const { register, currentEntry, carried, rules, nodes, isFull, store, logger } = this.#with;
     const { clock, random } = this.#with.shared;
     const { carrierCapacity: capacity = carrierCapacity } = this.#init;
     const { entry } = this.#owner;
@@ -198,7 +200,7 @@ export class ReplicaOpener {
         currentEntry: () => currentEntry(id),
         onMoveFailed: (error) => this.arrival.failed(error),
       }),
-      leaderReturn: new LeaderReturn({ log, entry, nodes, clock, random, logger }),
+      leaderReturn: new LeaderReturn({ log, entry, isFull, clock, random, logger }),
       departures: isCarrier
         ? new Departures({ carrier: id }, { log, carried, rules, nodes, store, clock, random, logger })
         : undefined,

@@ -314,7 +314,8 @@ export class Replicas {
   /** Call this regularly while this node is too full to follow the catalog. @internal */
   yieldLeaderships(): void {
     const groups = [...this.groups()].map(([, log]) => log);
-    leaveToNodesWithSpace(groups, this.#with.nodes(), this.#with.random);
+    const { nodes, isFull, random } = this.#with;
+    leaveToNodesWithSpace(groups, { nodes: nodes(), isFull, random });
   }
 
   /**

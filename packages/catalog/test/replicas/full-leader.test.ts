@@ -14,7 +14,7 @@ it.each<[NodeState, number]>([
   const status = { members, configuration: { configuration: { voters } } };
   const member = { isLeader: true, self: 'a@1', status, transfer: (to: string) => transfers.push(to) };
   const nodes = new Map(Object.entries<NodeState>({ a: 'up', b: 'up', c: state }));
-  leaveToNodesWithSpace([{ member } as never], nodes, new SeededRandom('full'));
+  leaveToNodesWithSpace([{ member } as never], { nodes, random: new SeededRandom('full') });
   expect(transfers).toHaveLength(count);
   expect(transfers).not.toContain('a@1');
 });

@@ -28,7 +28,7 @@ it('gives the leadership back after a while, once the other node has the log and
     },
   };
   const components = { log: { member } as never, clock, random: new SeededRandom('return'), logger: {} as never };
-  const leaderReturn = new LeaderReturn({ ...components, entry: () => entry, nodes: () => new Map() });
+  const leaderReturn = new LeaderReturn({ ...components, entry: () => entry });
   const pass = async (seconds: number): Promise<void> => {
     for (let second = 0; second < seconds; second += 1) {
       clock.advance(1000);
