@@ -212,3 +212,12 @@ test.each([true, false])('a trimmed key leaves a table without a new record: com
   await expect.poll(() => [...table.keys()], patiently).toEqual(['b']);
   await table.close();
 });
+
+test('compacts many partitions without a warning of the process', async () => {
+  await client.logs.create('wide', { compact: true, partitions: 32 });
+  await Promise.all(Array.from({ length: 32 }, (_, at) => client.log(`wide/${at}`).append(1, { key: 'k' })));
+  const warn = vi.spyOn(process, 'emitWarning');
+  onTestFinished(() => warn.mockRestore());
+  expect(await client.logs.compact('wide')).toHaveLength(32);
+  expect(warn).not.toHaveBeenCalled();
+});

@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { inspect, isDeepStrictEqual } from 'node:util';
 import { decodeBlocking } from '@commitlog/api/client';
 import { Backoff, sleep, TaskLimit, untilAborted } from '@commitlog/runtime';
@@ -38,6 +39,8 @@ export async function compactLogs(
     throw invalid(`onProgress: expected a function, got ${inspect(onProgress, { depth: 0 })}`);
   }
   const ended = new AbortController();
+  // Each partition listens while it pauses.
+  setMaxListeners(0, ended.signal);
   try {
     const logs = logsOf(await untilAborted(describe(), signal));
     const pauseMsMax = Math.max(pauseMs.max, pauseMs.perPartition * logs.length);
