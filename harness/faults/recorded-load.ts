@@ -102,7 +102,11 @@ export class RecordedLoad extends Load {
   }
 
   override async stop(): Promise<void> {
-    await super.stop().finally(() => this.#sdk?.close());
+    try {
+      await super.stop();
+    } finally {
+      await this.#sdk?.close();
+    }
   }
 
   /** The node that leads most of the logs. */

@@ -62,7 +62,7 @@ export async function runEverything(site: Site): Promise<EverythingOutcome> {
 
   showProgress('everything: the programs catch up');
   await within(patienceMs, 'the writers', writers.stop());
-  await Promise.all(parts.map((part) => part.finish?.()));
+  await Promise.all(parts.flatMap((part) => part.finish?.() ?? []));
   await within(patienceMs, 'the readers', readers.stop());
   site.cluster.checkRunning();
   const records = model.orders.ledger.acknowledged + model.customers.ledger.acknowledged;

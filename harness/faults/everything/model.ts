@@ -148,7 +148,7 @@ export class Model {
   /** Waits for a condition, and counts a fault unless it holds in time. */
   async expect(fault: Fault, what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
     await until(what, holds, { timeoutMs: patienceMs, pauseMs: 250 }).catch(({ message, cause }: Error) =>
-      this.report(fault, cause === undefined ? message : `${message}: ${cause}`),
+      this.report(fault, cause instanceof Error ? `${message}: ${cause.message}` : message),
     );
   }
 

@@ -4,6 +4,7 @@ import { eventually } from '../../../cluster/waiting.js';
 import { Checker } from '../../../load/checker.js';
 import type { Numbered } from '../../../load/ledger.js';
 import type { Part, World } from '../actor.js';
+import { idOf } from '../model.js';
 import { audit, keysOf, recordsOf, stableRecordsOf, startWriter } from '../programs.js';
 
 const partitionsMax = 8;
@@ -68,7 +69,8 @@ function startReaderFromEnd({ model, readers }: World, client: Commitlog<Numbere
       for await (const { value } of client.log(log.name).read({ from: 'end', follow: true, signal })) {
         if (!firsts.has(value.key)) firsts.set(value.key, value.number);
         const fault = checker.note(value);
-        if (fault !== undefined) model.reportRecords('duplicated', `${fault} for the reader from the end`, [value]);
+        if (fault === undefined) continue;
+        model.report(fault === 'reordered' ? 'skipped' : 'duplicated', `${idOf(value)} is ${fault} for a reader`);
       }
     } catch (error) {
       if (signal.aborted) return;

@@ -47,6 +47,13 @@ export async function workers(world: World): Promise<Part> {
   };
 }
 
+/** A few jobs fail until they are fixed, fail once, or are postponed once. */
+function kindOf({ key, number }: Numbered): 'declined' | 'busy' | 'postponed' | undefined {
+  if (number % 97 === 13) return 'declined';
+  if (number % 23 === 5) return 'busy';
+  return number % 101 === 20 && key.endsWith('-0') ? 'postponed' : undefined;
+}
+
 class Team {
   readonly #world: World;
   readonly #sdk: typeof import('@commitlog/client');
@@ -70,8 +77,9 @@ class Team {
     onRestore.push((backupMs) => {
       this.#allowRepeats(({ finishedMs = 0 }) => finishedMs > backupMs - unsavedMs);
       // These jobs come again from the log, and can then become new letters.
-      for (const id of this.#letters)
+      for (const id of this.#letters) {
         if (this.#jobs.get(id)!.deliveredMs > backupMs - unsavedMs) this.#letters.delete(id);
+      }
     });
   }
 
@@ -165,7 +173,6 @@ class Team {
     await Promise.all(this.#workers.map(({ consumer }) => consumer.close()));
   }
 
-  /** By its number, a job fails once, is postponed once, fails until it is fixed, or succeeds. */
   #handle(delivery: Omit<Job, 'deliveredMs'>, attempt: number): void {
     const { model } = this.#world;
     const { record } = delivery;
@@ -176,18 +183,16 @@ class Team {
     if (fault === 'invented') model.reportRecords('duplicated', 'the workers got an aborted record', [record]);
     const job: Job = { ...delivery, deliveredMs: nowMs };
     this.#jobs.set(id, job);
-    if (record.number % 97 === 13 && !this.#isAllFixed && !this.#fixed.has(id)) throw new Error('the card is declined');
-    if (record.number % 23 === 5 && attempt === 1) throw new Error('the bank is busy');
-    if (record.number % 101 === 20 && record.key.endsWith('-0') && earlier === undefined && !this.#isAllFixed) {
+    const kind = kindOf(record);
+    if (kind === 'declined' && !this.#isAllFixed && !this.#fixed.has(id)) throw new Error('the card is declined');
+    if (kind === 'busy' && attempt === 1) throw new Error('the bank is busy');
+    if (kind === 'postponed' && earlier === undefined && !this.#isAllFixed) {
       throw this.#sdk.retryLater({ afterMs: postponedMs });
     }
-    if (nowMs - (earlier?.finishedMs ?? nowMs) > 2 * unsavedMs) {
-      model.reportRecords('duplicated', `a job ran again after ${Math.round(nowMs - earlier!.finishedMs!)} ms`, [
-        record,
-      ]);
-    }
+    const sinceMs = Math.round(nowMs - (earlier?.finishedMs ?? nowMs));
+    if (sinceMs > 2 * unsavedMs) model.report('duplicated', `the job ${id} has run again after ${sinceMs} ms`);
     // After a reset, a dead letter may run both from the log and in a replay.
-    if (record.number % 97 !== 13) job.finishedMs = nowMs;
+    if (kind !== 'declined') job.finishedMs = nowMs;
     this.#finished.note(record);
     this.#letters.delete(id);
   }
