@@ -286,11 +286,12 @@ export class Partitions<T> implements PartitionedLog<T> {
     this.#requireForAll(options);
     const { offsets = [], lineages, limit, signal, follow = false, consistency } = options;
     const watch = new PartitionWatch(this.name, this.#opened, this.#client);
-    const read = (partition: number, isNew: boolean): Reading<T> => {
+    const read = (partition: number, isNew: boolean, ended?: Reading<T>): Reading<T> => {
       const { partitioning, logs } = watch.current;
       if (logs.length > this.#opened.logs.length) this.#opened = watch.current;
       this.#router.grown(partitioning);
-      const offset = offsets[partition];
+      const offset = ended?.passedOffset ?? offsets[partition];
+      const lineage = ended?.lineage ?? lineages?.[partition] ?? undefined;
       // The read that has reached the offsets may not have known this partition.
       const isUnknown =
         offsets.length > 0 && countsOf(partitioning).some((count) => offsets.length <= count && count <= partition);
@@ -298,7 +299,7 @@ export class Partitions<T> implements PartitionedLog<T> {
         ...options,
         logId: logs[partition]!.id,
         ...((isNew || isUnknown) && !('time' in Object(options.from)) && { from: 'start' }),
-        ...(offset !== undefined && { from: { offset, lineage: lineages?.[partition] ?? undefined } }),
+        ...(offset !== undefined && { from: { offset, lineage } }),
         // Node.js warns of a signal with many listeners.
         ...(signal instanceof AbortSignal && { signal: AbortSignal.any([signal]) }),
       });

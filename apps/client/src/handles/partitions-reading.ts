@@ -21,8 +21,13 @@ export interface PartitionsReadingInit {
 
 export interface PartitionsReadingComponents<T> {
   readonly watch: Pick<PartitionWatch, 'current' | 'tryRefresh' | 'refresh' | 'follow'>;
-  /** Returns a read that has not started. @param isNew all its records are newer than this read */
-  readonly read: (partition: number, isNew: boolean) => Reading<T>;
+  /**
+   * Returns a read that has not started.
+   *
+   * @param isNew all its records are newer than this read
+   * @param ended an earlier read of the partition, which the new one continues
+   */
+  readonly read: (partition: number, isNew: boolean, ended?: Reading<T>) => Reading<T>;
   readonly clock: Clock;
 }
 
@@ -160,8 +165,8 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
         if (open === 0 && this.#order.isWaiting) throw endedEarly(name);
         if (open === 0 && isConfirmed) break;
         if (open === 0) {
-          await this.#unlessAborted(this.#with.watch.refresh());
-          this.#addPartitions(false);
+          await this.#unlessAborted(this.#confirm());
+          sources.length = 0;
           isConfirmed = true;
           continue;
         }
@@ -203,6 +208,22 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
     const following = { signal, isWaiting: () => this.#order.isWaiting, onChange: () => this.#addPartitions(true) };
     if (follow) watch.follow(following).catch(this.#fail);
     return isAnswered || follow || !confirmsEnd;
+  }
+
+  /** Adds the partitions that the start could not ask for. All known ones have ended. */
+  async #confirm(): Promise<void> {
+    const { watch, read } = this.#with;
+    const ended = [...this.#readings];
+    await watch.refresh();
+    if (watch.current.logs.length > ended.length)
+      await watch.tryRefresh({ signal: this.#stop.signal, awaitsFences: true });
+    this.#addPartitions(false);
+    if (!this.#order.isWaiting || this.#stop.signal.aborted) return;
+    // The log has grown after these had ended, so the new partitions wait for their last records.
+    for (const [partition, reading] of ended.entries()) {
+      this.#readings[partition] = read(partition, false, reading);
+      this.#order.ready.push(partition);
+    }
   }
 
   #unlessAborted<R>(work: Promise<R>): Promise<R | undefined> {

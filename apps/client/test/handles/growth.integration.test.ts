@@ -3,6 +3,7 @@ import { ApiError, partitionOf } from '@commitlog/api/client';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { Sender } from '../../src/append/sender.js';
 import { type Commitlog, connect, type LogRecord, text } from '../../src/index.js';
+import { PartitionWatch } from '../../src/logs/partition-watch.js';
 
 let cluster: TestCluster;
 let admin: Commitlog<string>;
@@ -165,6 +166,22 @@ test('refuses only the moved key if the program chooses the partition or the off
   const [moved, stayed] = [moving, staying].map((key) => admin.log('chosen/0').append('wine', { key }));
   await expect(moved).rejects.toMatchObject({ ...refusal, message: expect.stringContaining('grown to 2') });
   expect(await stayed).toMatchObject({ offset: 1 });
+});
+
+test('a read that could not count the partitions at its start follows a growth at its end', async () => {
+  const log = await (await newClient()).partitioned('slow-read', 1);
+  await log.append('before the read', { key: moving });
+  onTestFinished(() => void vi.restoreAllMocks());
+  vi.spyOn(PartitionWatch.prototype, 'tryRefresh').mockResolvedValueOnce(false);
+  const refresh = Reflect.get(PartitionWatch.prototype, 'refresh');
+  vi.spyOn(PartitionWatch.prototype, 'refresh').mockImplementationOnce(async function (this: PartitionWatch) {
+    await log.append('before the growth', { key: moving });
+    await admin.logs.change('slow-read', { partitions: 2 });
+    await log.append('after the growth', { key: moving });
+    await refresh.call(this);
+  });
+  const values = (await all(log.read())).map(({ value }) => value);
+  expect(values).toEqual(['before the read', 'before the growth', 'after the growth']);
 });
 
 test('a read with a cursor or with offsets continues in the new partitions', async () => {
