@@ -87,9 +87,14 @@ export class AtomicAppends {
     // A refused attempt must still learn whether an earlier one, or a proxy's copy, has committed.
     const parts = found.status === 'fulfilled' ? found.value : [];
     const logs = parts.map(({ name, id }) => ({ name, id }));
-    const started = await coordinator.start({ ...request, logs }).catch(rethrow);
+    let refusal: unknown = found.status === 'rejected' ? found.reason : undefined;
+    const started = await coordinator.start({ ...request, logs }).catch((error: unknown) => {
+      if (!(error instanceof TransactionError && error.code === 'too-large')) rethrow(error);
+      refusal = error;
+      return coordinator.start({ ...request, logs: [] }).catch(rethrow);
+    });
     if ('results' in started) return started.results;
-    if (found.status === 'rejected') throw aborted(found.reason);
+    if (refusal !== undefined) throw aborted(refusal);
     const claim = { ...sender, producerId: started.producerId, epoch: started.epoch };
     const abort = async (error: unknown): Promise<never> => {
       // Otherwise the timeout aborts it, because only this call could commit it.

@@ -81,6 +81,15 @@ it('does not call a first attempt aborted if the coordinator has not answered', 
   expect(await copyOfFirst(rig, undefined)).toEqual({ code: 'NO_LEADER', metadata: {} });
 });
 
+it('calls an attempt aborted if the names of its logs are too long to store', async () => {
+  const rig = await withId();
+  const answer = await copyOfFirst({
+    ...rig,
+    test: Object.assign(rig.test, { a: { name: 'a', id: 'f'.repeat(300_000) } }),
+  });
+  expect(answer).toEqual({ code: 'MESSAGE_TOO_LARGE', metadata: { aborted: 'true' } });
+});
+
 it('tells a refused attempt its cause if the id has no unfinished transaction', async () => {
   const answer = await copyOfFirst(await withId(), new ApiError('LOG_NOT_FOUND', 'deleted'));
   expect(answer).toEqual({ code: 'LOG_NOT_FOUND', metadata: { aborted: 'true' } });
