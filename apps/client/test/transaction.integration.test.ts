@@ -309,6 +309,62 @@ test('transact makes a dead letter of each record whose results are refused', as
   await consumer.close();
 });
 
+test('transact stops at a log that lacks a partition, which is not the fault of a record', async () => {
+  await create('gap-in');
+  await client.log('gap-in').append('tea');
+  await client.logs.create('gap', { partitions: 2 });
+  await client.logs.delete('gap/1');
+  const deadLetter = (): void => void consumer.close();
+  await using consumer = client.consumer({ group: 'gap', logs: 'gap-in', on: { deadLetter } });
+  const running = consumer.transact(({ value }) => [part('gap', value)]);
+  await expect(running).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+});
+
+test.each(['before', 'after'] as const)('transact goes on if its id is forgotten %s a commit', async (when) => {
+  const name = `forgotten-${when}`;
+  await fill(name, 'tea', 'milk');
+  let starts = 0;
+  for (const { node } of cluster.agents.values()) {
+    const { transactions } = node.groups;
+    const start = transactions.start.bind(transactions);
+    vi.spyOn(transactions, 'start').mockImplementation(async (attempt) => {
+      starts += 1;
+      if (starts === 1 && when === 'before') throw new ApiError('NO_LEADER', 'no quorum');
+      return await start(starts === 2 ? { ...attempt, id: 'forgotten' } : attempt);
+    });
+  }
+  if (when === 'after') failCommit('after');
+  const { consumer, running, untilAt, outputs } = copying(name);
+  await Promise.race([running, untilAt(2)]);
+  expect(await outputs()).toEqual(Array(2).fill(['tea', 'milk']));
+  await consumer.close();
+});
+
+test.each(['transact', 'transform'] as const)('a replay of %s leaves only the refused letters', async (how) => {
+  const [log, to] = [`again-${how}`, `again-${how}-out`];
+  await create(log);
+  await client.logs.create(to, { compact: true, partitions: 2 });
+  await client.log(log).appendBatch(['tea', 'a', 'never', 'b', 'c'].map((value) => ({ value })));
+  const offsets: number[] = [];
+  await using consumer = client.consumer({
+    group: log,
+    logs: log,
+    on: { deadLetter: ({ offset }) => offsets.push(offset) },
+  });
+  const keyed = ['tea'];
+  const resultsOf = (value: string) => [{ value, ...(keyed.includes(value) && { key: value }) }];
+  const running =
+    how === 'transact'
+      ? consumer.transact(({ value }) => [{ log: to, records: resultsOf(value) }])
+      : consumer.transform({ to, codec: text() }, ({ value }) => resultsOf(value));
+  const until = (check: () => unknown) => Promise.race([running, vi.waitFor(check, patience)]);
+  await until(() => expect(offsets).toEqual([1, 2, 3, 4]));
+  keyed.push('a', 'b', 'c');
+  for await (const _ of client.groups.replay(log));
+  await until(async () => expect((await valuesOf(to)).sort()).toEqual(['a', 'b', 'c', 'tea']));
+  expect(offsets).toEqual([1, 2, 3, 4, 2]);
+});
+
 test('without dead letters, transact stops at a refused result, and keeps the cursor', async () => {
   await fill('stop', 'tea');
   const consumer = client.consumer({ group: 'stop', logs: 'stop-in', deadLetterLog: false });

@@ -208,8 +208,10 @@ export class GroupConsumer<T> implements Consumer<T> {
     );
     const init = { group, memberId: this.memberId, codec, handler: encoding };
     const onError = (error: CommitlogError): void => this.#events.callFailed(error);
-    const processorOf: ProcessorOf = (worker, attempts) =>
-      new TransactProcessor(init, worker, { ...this.#forSteps(attempts), world, onError });
+    const processorOf: ProcessorOf = (worker, attempts) => {
+      const giveBack = (): void => this.#member!.giveBack(worker);
+      return new TransactProcessor(init, worker, { ...this.#forSteps(attempts), world, onError, giveBack });
+    };
     return this.#start('transact', () => requireHandler(handler), processorOf);
   }
 
@@ -284,17 +286,17 @@ export class GroupConsumer<T> implements Consumer<T> {
     this.#onClosed();
   }
 
+  #forSteps(attempts: Attempts): StepsComponents {
+    const onOutage = (log: string, failures: number): void => this.#events.outage(log, failures);
+    return { attempts, clock: this.#with.world.clock, onOutage, fail: this.#fail };
+  }
+
   /**
    * Joins the group. Resolves when the consumer was closed, and rejects if it had to stop.
    *
    * @param how the name of the method, for messages
    * @param check throws if its arguments are invalid
    */
-  #forSteps(attempts: Attempts): StepsComponents {
-    const onOutage = (log: string, failures: number): void => this.#events.outage(log, failures);
-    return { attempts, clock: this.#with.world.clock, onOutage, fail: this.#fail };
-  }
-
   #start(how: string, check: () => void, processorOf: ProcessorOf, outputLog?: string): Promise<void> {
     const ended = this.#observer.detached(() => this.#runUntilClosed(how, check, processorOf, outputLog));
     return reportUnawaited(ended, (error) => this.#events.warn(error as CommitlogError));

@@ -154,6 +154,11 @@ export class Member implements SyncedMember {
     this.#sharesKeys = false;
   }
 
+  /** Ends this work and releases its log. The next owner has a new epoch, and the stored cursor. */
+  giveBack(work: LogWork): void {
+    for (const holding of this.#held.values()) if (holding.work === work) this.#end(holding);
+  }
+
   /** The state of this member for the next call. */
   request(room: CallRoom): groupsV1.GroupMember {
     const { id: memberId, group, logs, from, matchesDeadLetters, outputLog, takesReplays } = this.#init;

@@ -202,18 +202,21 @@ export class StepWriter {
   }
 
   /**
-   * Finds the results that must not reach the partitions: one without a valid key, and one that its
-   * partition would refuse while another takes a result of the same record.
+   * Finds the results that must not reach the partitions: one that its partition would refuse while
+   * another takes a result of the same record, and one that lacks a valid key. With a corrected
+   * key, that one would look written if its new partition had the results of later records.
    */
   #refusalOf({ results }: Step): CommitlogError | undefined {
-    if (this.#target.hash === undefined) return undefined;
+    const { hash, rules = {} } = this.#target;
+    if (hash === undefined) return undefined;
     for (const [at, { offset, record }] of results.entries()) {
       if (hasInvalidKey(record)) {
         const message = `expected text or bytes as the key, which selects a partition of ${this.#init.to}, got ${inspect(record.key)}. Convert the key, or leave it out`;
         return new CommitlogError('INVALID_ARGUMENT', message);
       }
       const isAlone = results[at - 1]?.offset !== offset && results[at + 1]?.offset !== offset;
-      const refusal = isAlone ? undefined : expectedRefusalOf(record, this.#init.to, this.#target.rules ?? {});
+      const lacksKey = rules.needsKey && record.key === undefined;
+      const refusal = isAlone && !lacksKey ? undefined : expectedRefusalOf(record, this.#init.to, rules);
       if (refusal !== undefined) return refusal;
     }
     return undefined;

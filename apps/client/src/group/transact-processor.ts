@@ -1,7 +1,7 @@
 import type { WaitReason } from '@commitlog/api/client';
 import { Backoff, sleep } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
-import { invalid, isFinal, refusesRecords } from '../failures.js';
+import { invalid, isFinal, namesPartitions, refusesRecords } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import type { HandlerContext } from '../public/handler.js';
 import type { LogRecord } from '../public/record.js';
@@ -24,6 +24,8 @@ export interface TransactProcessorInit<T> {
 export interface TransactProcessorComponents extends StepsComponents {
   readonly world: Pick<GroupWorld, 'random' | 'transactor'>;
   readonly onError: (error: CommitlogError) => void;
+  /** Releases the log, so that the group assigns it again. */
+  readonly giveBack: () => void;
 }
 
 /**
@@ -90,7 +92,7 @@ export class TransactProcessor<T> implements Processor {
   async #commit({ handled, nextOffset }: Step<EncodedPart>): Promise<StepOutcome> {
     if (handled.length === 0) return 'written';
     const parts = handled.flatMap(({ results }) => results);
-    const { world, clock, onError, fail } = this.#with;
+    const { world, clock, onError, giveBack, fail } = this.#with;
     const worker = this.#worker;
     const { group, memberId } = this.#init;
     const { log, logId, epoch } = worker.assigned;
@@ -108,11 +110,11 @@ export class TransactProcessor<T> implements Processor {
         return 'written';
       } catch (cause) {
         const error = cause as CommitlogError;
-        // Each record names its own logs, so a missing one is its fault too.
-        if (refusesRecords(error) || (error.code === 'LOG_NOT_FOUND' && error.outcome === 'not-applied')) return error;
+        if (refusesRecords(error) || namesUnknownLog(error)) return error;
         const isInDoubt = error.outcome !== 'not-applied';
         if (!isInDoubt && !isFinal(error) && (await goesOn(error))) continue;
         // After an unknown outcome, only the stored cursor tells the next owner where to begin.
+        if (error.code === 'PRODUCER_FORGOTTEN') giveBack();
         const mustStop = isFinal(error) || (isInDoubt && !worker.isEnding && !worker.isLost);
         if (mustStop)
           fail(new CommitlogError(error.code, `cannot commit the results of ${log}: ${error.message}`, { cause }));
@@ -121,6 +123,12 @@ export class TransactProcessor<T> implements Processor {
     }
     return 'unfinished';
   }
+}
+
+/** Each record names its own logs, so that is its fault. Trouble with their partitions is not. */
+function namesUnknownLog(error: CommitlogError): boolean {
+  const { code, outcome, partition } = error;
+  return code === 'LOG_NOT_FOUND' && outcome === 'not-applied' && partition === undefined && !namesPartitions(error);
 }
 
 /** Checks and copies what a handler has returned. @throws CommitlogError `INVALID_ARGUMENT` */

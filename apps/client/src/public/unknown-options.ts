@@ -261,9 +261,10 @@ export class UnknownOptions {
 
 /** @param key an option that the call does not know */
 function requireNoCondition(call: keyof OptionsOf, key: string, options: Record<string, unknown>): void {
+  // Programs pass a record or the context of a handler. Its `logId` says where it came from.
+  const isInput = 'attempt' in options || isRecordFor(call, options);
   for (const { name, spellings, advice } of conditions) {
-    // Programs pass the context of a handler for its signal. Its `logId` is that of the input.
-    if (!spellings.test(key) || options[key] === false || (key === 'logId' && 'attempt' in options)) continue;
+    if (!spellings.test(key) || options[key] === false || (name === 'logId' && isInput)) continue;
     if (!Object.hasOwn(known[call], name)) throw invalidCall(`${call} would ignore the option ${key}: ${advice}`);
     if (options[name] === undefined) throw invalidCall(`unknown option "${key}": did you mean "${name}"?`);
   }

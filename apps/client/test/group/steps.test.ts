@@ -2,6 +2,7 @@ import { partitionOf } from '@commitlog/api/client';
 import type { RecordInput } from '@commitlog/record';
 import { describe, expect, test } from 'vitest';
 import type { GroupProducer, GroupWorld, ProducerOwner } from '../../src/group/world.js';
+import { keylessPartitionOf } from '../../src/group/written-results.js';
 import { CommitlogError, text } from '../../src/index.js';
 import { encodedParts } from '../../src/transaction/routed-parts.js';
 import { ModelWorld } from './model.js';
@@ -116,4 +117,29 @@ test('transform does not repeat the results that other partitions took from a re
     void consumer.close();
     await world.pass(5000);
   }
+});
+
+test('transform loses no result if a corrected program gives a key to a refused one', async () => {
+  const keys = [0, 1].map((at) => [...'abcdefgh'].find((key) => partitionOf(key, { count: 2, hash: 'crc32' }) === at));
+  const key = keys[1 - keylessPartitionOf('in', { count: 2, hash: 'crc32' })]!;
+  const world = new World();
+  world.partitioned.set('out', 2);
+  const output = { ...(await world.findOutput('out')), rules: { needsKey: true } };
+  world.findOutput = async () => output;
+  world.put('in', 'a', 'b', 'keyless!', 'c');
+  const run = (resultOf: (value: string) => { value: string; key?: string }) =>
+    world
+      .consumer({ logs: 'in', deadLetterLog: false })
+      .transform({ to: 'out', codec: text() }, ({ value }) => resultOf(value))
+      .catch((error: CommitlogError) => error);
+  world.assign('in');
+  const stopped = run((value) => (value === 'keyless!' ? { value } : { value, key }));
+  await world.pass(3000);
+  expect(await stopped).toMatchObject({ code: 'INVALID_ARGUMENT', offset: 2 });
+
+  world.assign('in', { epoch: 2, cursor: world.cursors.get('in')! });
+  Object.assign(world.assigned[0]!, { isUnfinished: true });
+  void run((value) => ({ value: value.replace('!', ''), key }));
+  await world.pass(3000);
+  expect([...world.valuesOf('out/0'), ...world.valuesOf('out/1')]).toEqual(['a', 'b', 'keyless', 'c']);
 });

@@ -76,6 +76,7 @@ test.each<[Call, object, string]>([
 test.each<[Call, object]>([
   ['append', { comment: 'a' }],
   ['append', { log: 'in', logId: 'a', attempt: 1 }],
+  ['append', { key: 'a', value, log_id: 7 }],
   ['logs.trim', { dryRun: false }],
   ['groups.reset', { comment: 'a' }],
   ['groups.reset', { dryRun: true, 'dry-run': true }],
