@@ -24,8 +24,12 @@ interface RewindComponents {
 /** The end offsets of logs, by their ids. */
 type Ends = ReadonlyMap<string, number>;
 
+type ReadCursor = FoundCursor & { readonly key: string; readonly modRevision: number };
+
 /** Number of keys that are read, and at most written, together. */
 const pageKeys = 500;
+/** Size of the cursors that are written together, so that they fit into an entry of 1 MiB. */
+const pageBytes = 512 * 1024;
 
 /** The cursors that are after the ends of their logs. */
 export async function cursorsAhead(ends: Ends, components: RewindComponents): Promise<readonly FoundCursor[]> {
@@ -98,13 +102,21 @@ function changed(): Error {
 async function* cursorPages(
   ends: Ends,
   components: RewindComponents,
-): AsyncGenerator<readonly (FoundCursor & { readonly key: string; readonly modRevision: number })[], void, undefined> {
+): AsyncGenerator<readonly ReadCursor[], void, undefined> {
   const scan = new CursorScan();
   for await (const { entries } of pagesOf({ prefix: groupKeys.prefix, limit: pageKeys }, components)) {
-    const page = entries.flatMap((entry) => {
+    const page: ReadCursor[] = [];
+    let bytes = 0;
+    for (const entry of entries) {
       const found = scan.next(entry, (log) => ends.has(log));
-      return found === undefined ? [] : { ...found, key: entry.key, modRevision: entry.modRevision };
-    });
+      if (found === undefined) continue;
+      if (page.length > 0 && bytes + entry.value.length > pageBytes) {
+        yield page.splice(0);
+        bytes = 0;
+      }
+      page.push({ ...found, key: entry.key, modRevision: entry.modRevision });
+      bytes += entry.value.length;
+    }
     if (page.length > 0) yield page;
   }
 }

@@ -47,3 +47,21 @@ it.each([
   ]);
   await expect(result(fence.confirm())).rejects.toMatchObject({ code: 'not-leader' });
 });
+
+it('rewinds cursors that are too large for one transaction together', async () => {
+  const nodes = await LogNodes.open('large', 'abc');
+  onTestFinished(() => nodes.stop());
+  const { system } = nodes;
+  const cursor = { ...firstCursor({ createdMs: 0 }), metadata: 'm'.repeat(4096) };
+  const ends = new Map(Array.from({ length: 300 }, (_, at) => [`${at}`.padStart(32, '0'), 5]));
+  const puts = Array.from(
+    ends.keys(),
+    (log) => ({ kind: 'put', key: groupKeys.cursor('billing', log), value: encodeCursor(cursor) }) as const,
+  );
+  const fence = new CoordinatorFence('a', system.store);
+  await system.result(fence.take());
+  await system.result(fence.write(puts));
+  await system.result(rewindLogs(ends, system));
+  const stored = await system.result(Promise.all(puts.map(({ key }) => system.store.get(key))));
+  expect(stored.map((entry) => decodeCursor(entry!).epoch)).toEqual(Array(300).fill(1));
+});
