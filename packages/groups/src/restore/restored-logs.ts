@@ -27,8 +27,7 @@ const pageKeys = 400;
  */
 export async function rewindRestored(logs: readonly CatalogLog[], components: ScanComponents): Promise<void> {
   const guarded = { ...components, store: whileHidden(logs, components.store) };
-  const sources = logs.filter(({ deadLettersOf }) => deadLettersOf === undefined);
-  await addMissingCursors(sources, guarded);
+  await addMissingCursors(logs, guarded);
   await rewindLogs(new Map(logs.map(({ id, restore }) => [id, restore!.endOffset])), guarded);
 }
 
@@ -38,13 +37,13 @@ export async function rewindRestored(logs: readonly CatalogLog[], components: Sc
  */
 async function addMissingCursors(logs: readonly CatalogLog[], components: ScanComponents): Promise<void> {
   const { store } = components;
-  const topic = partitionedNameOf(logs[0]!) ?? logs[0]!.name;
   for await (const { entries } of pagesOf({ prefix: groupKeys.prefix }, components)) {
     for (const entry of entries) {
       const { kind, group } = parseGroupKey(entry.key);
       if (kind !== 'roster') continue;
-      if (!decodeRoster(entry).members.some(({ profile }) => topicsOf(profile).includes(topic))) continue;
-      for (let at = 0; at < logs.length; at += pageKeys) await addCursors(group, logs.slice(at, at + pageKeys), store);
+      const topics = new Set(decodeRoster(entry).members.flatMap(({ profile }) => topicsOf(profile)));
+      const read = logs.filter((log) => topics.has(partitionedNameOf(log) ?? log.name));
+      for (let at = 0; at < read.length; at += pageKeys) await addCursors(group, read.slice(at, at + pageKeys), store);
     }
   }
 }

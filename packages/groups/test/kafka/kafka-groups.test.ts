@@ -140,27 +140,31 @@ it('shows a group as empty whose members have died together with the coordinator
 });
 
 it.each([
-  ['its restored cursor', [{ cursor: 7n, metadata: 'kept' }], { offset: 7, metadata: 'kept' }],
-  ['the start, without a restored cursor', [], { offset: 5 }],
-])('makes a member of a restored topic join again at %s', async (_, restored, expected) => {
+  ['its restored cursor', 'orders', [{ cursor: 7n, metadata: 'kept' }], { offset: 7, metadata: 'kept' }],
+  ['the start, without a restored cursor', 'orders', [], { offset: 5 }],
+  ['the start of its dead letters', 'orders.dead', [], { offset: 5 }],
+])('makes a member of a restored topic join again at %s', async (_, topic, restored, expected) => {
   const { groups, system } = await opened(['other']);
   const { kafka, restore } = groups.coordinator;
   const { restores } = system.catalog;
-  const joined = await system.result(kafka.join('billing', joinRequest('a', { topics: ['orders'] })));
+  const joined = await system.result(kafka.join('billing', joinRequest('a', { topics: [topic] })));
   await system.result(kafka.sync('billing', { ...joined, shares: new Map() }));
   const settings = { replicas: 3, retention: {} } as const;
   const log = { settings, firstOffset: 5, endOffset: 9, lastAppendTimeMs: 0, isClosed: false };
-  const { id, logs } = await system.result(restores.begin({ name: 'orders', source: 'one', logs: [log] }));
+  const wanted = { name: 'orders', source: 'one', logs: [{ ...log, deadLetters: [log] }] };
+  const { id, logs: sources, deadLetters } = await system.result(restores.begin(wanted));
+  const logs = [...sources, ...deadLetters!];
+  const read = logs.find(({ name }) => name === topic)!.id;
   const cursors = restored.map((cursor) => ({ ...cursor, log: 'orders', logId: id }));
   const admin = { kind: 'client', subject: 'admin' } as const;
   await system.result(restore.add({ group: 'billing', cursors, isDryRun: false, expires: true }, admin));
   const beforeNaming = () => rewindRestored(logs, system);
   await system.result(restores.finish({ id, name: 'orders' }, { requireComplete: async () => {}, beforeNaming }));
-  const commit = () => system.result(kafka.commit('billing', joined, [{ log: id, offset: 50, metadata: '' }]));
+  const commit = () => system.result(kafka.commit('billing', joined, [{ log: read, offset: 50, metadata: '' }]));
   // The coordinator notices the change, and reads the groups again.
   await expect(commit()).rejects.toThrow('try again');
   await expect(commit()).rejects.toMatchObject({ code: 'UNKNOWN_MEMBER_ID' });
-  expect((await system.result(kafka.committed('billing'))).get(id)).toMatchObject(expected);
+  expect((await system.result(kafka.committed('billing'))).get(read)).toMatchObject(expected);
   await expect(system.result(beforeNaming())).rejects.toThrow('another call has ended the restore');
 });
 
