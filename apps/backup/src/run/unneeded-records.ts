@@ -4,6 +4,7 @@ import { type BackupChange, type BackupPlace, copyNamed, directoriesIn } from '.
 import { BackupError } from '../errors.js';
 import { isDamage } from '../log-copy.js';
 import { currentContents, damageOf, pointsFrom } from '../points.js';
+import { listed } from '../words.js';
 
 interface Options {
   readonly keepWithinMs: number;
@@ -29,9 +30,11 @@ export async function removeUnneededRecords(place: BackupPlace, options: Options
     if (needed === undefined) return;
     const copies = (await directoriesIn(place)).filter(isCopyDirectory).map(copyNamed);
     const neededLogs = new Set(Array.from(needed.keys(), logOf));
-    // Earlier releases have left the copies of vanished logs without a point.
-    const isKept = (copy: string): boolean => options.keepsVanishedLogs && !neededLogs.has(logOf(copy));
-    const unneeded = copies.filter((copy) => !needed.has(copy) && !isKept(copy));
+    // No point may have named such a log, for example after an earlier release or an interruption.
+    const isLast = (copy: string): boolean => !neededLogs.has(logOf(copy));
+    const unneeded = copies.filter((copy) => !needed.has(copy) && !(options.keepsVanishedLogs && isLast(copy)));
+    const [title, advice] = ['this run removes these copies', 'No remaining restore point uses them.'];
+    listed(title, unneeded.filter(isLast), advice).forEach(options.onWarning);
     for (const copy of unneeded) await change.remove(copy);
     const starts = [...needed].filter(([, offset]) => offset > 0);
     const trimmed = await mapAtOnce(starts, trimmedMax, ([copy, offset]) => {

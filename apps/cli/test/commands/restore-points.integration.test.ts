@@ -300,15 +300,17 @@ it('keeps the records of a backup without points for the whole time', async () =
   expect(await has('first ')).toBe(false);
 });
 
-it('keeps with `m` the copy of a vanished log that no point has', async () => {
-  const { client, json, has, place } = await withTrimmedLog();
-  await client.logs.delete('orders');
+it('keeps with `m` the copy of a vanished log that no point has, and `min` names it', async () => {
+  const { client, run, json, has, place } = await withTrimmedLog();
+  const { id } = await client.logs.delete('orders');
   await json('backup PLACE');
   for (const name of await readdir(place)) if (name.startsWith('BACKUP-')) await rm(join(place, name));
 
   await json('backup PLACE --keep-within 7m', after(1));
-
   expect(await has('first ')).toBe(true);
+
+  expect((await run('backup PLACE --keep-within 7min', after(2))).err).toContain(`logs/${id}\n`);
+  expect(await has('first ')).toBe(false);
 });
 
 it("leaves the user's own files in the backup", async () => {
