@@ -1,6 +1,7 @@
 import { cp, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestCluster } from '@commitlog/agent';
+import { logsV1, type RestoreCalls } from '@commitlog/api';
 import { DirectoryPlace, restoreLog } from '@commitlog/backup';
 import { SimulatedBucket } from '@commitlog/bucket/simulated';
 import { type Commitlog, connect, type LogDescription, retryLater, text } from '@commitlog/client';
@@ -379,6 +380,22 @@ it('needs no permissions of their own for the dead letters of a log', async () =
     err: '',
   });
   expect(await letters()).toEqual([1, 1]);
+});
+
+it('adds records to hidden logs only with both permissions for their source', async () => {
+  const grants = ['a, admin', 'b, produce', 'c.dead, admin', 'c.dead, produce'];
+  const { root, team } = await nodeWith(...grants);
+  const empty = logsV1.LogInBackup.fromPartial({ log: { replicas: 1 }, endOffset: 1n });
+  for (const name of 'abc') {
+    const request = { name, source: 'one', isDryRun: false, force: false, logs: [{ ...empty, deadLetters: [empty] }] };
+    const { id, deadLetters } = await (root.logs.restoreCalls as RestoreCalls).begin(request);
+    for (const hidden of [{ log: name, logId: id }, deadLetters![0]!]) {
+      const records = { ...hidden, fromOffset: 0n, batches: Buffer.alloc(0) };
+      await expect((team.logs.restoreCalls as RestoreCalls).addRecords(records)).rejects.toMatchObject({
+        code: 'PERMISSION_DENIED',
+      });
+    }
+  }
 });
 
 it('says what to do with default, forks, dead letters and wrong names', async () => {
