@@ -41,7 +41,7 @@ export interface ClusterUpdate extends Pick<BackupContents, 'only'>, Removals {
   /** That of the new restore point. */
   readonly timeMs: number;
   /** The names of the vanished logs whose last copy the run has removed. */
-  readonly removedLogs: readonly string[];
+  readonly removedLogs?: readonly string[];
   /** Whether the point lacks any log, group or record that the cluster has. */
   readonly isIncomplete: boolean;
   /** Whether the cluster has logs or groups that the client may not see. */

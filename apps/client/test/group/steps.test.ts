@@ -120,7 +120,9 @@ test('transform does not repeat the results that other partitions took from a re
 });
 
 test('transform loses no result if a corrected program gives a key to a refused one', async () => {
-  const keys = [0, 1].map((at) => [...'abcdefgh'].find((key) => partitionOf(key, { count: 2, hash: 'crc32' }) === at));
+  const keys = [0, 1].map((at) =>
+    'abcdefgh'.split('').find((key) => partitionOf(key, { count: 2, hash: 'crc32' }) === at),
+  );
   const key = keys[1 - keylessPartitionOf('in', { count: 2, hash: 'crc32' })]!;
   const world = new World();
   world.partitioned.set('out', 2);
