@@ -110,12 +110,14 @@ async function* cursorPages(
     for (const entry of entries) {
       const found = scan.next(entry, (log) => ends.has(log));
       if (found === undefined) continue;
-      if (page.length > 0 && bytes + entry.value.length > pageBytes) {
+      // The name of the group is in the condition, in the cursor's key and in that of the roster.
+      const entryBytes = 3 * entry.key.length + entry.value.length;
+      if (page.length > 0 && bytes + entryBytes > pageBytes) {
         yield page.splice(0);
         bytes = 0;
       }
       page.push({ ...found, key: entry.key, modRevision: entry.modRevision });
-      bytes += entry.value.length;
+      bytes += entryBytes;
     }
     if (page.length > 0) yield page;
   }

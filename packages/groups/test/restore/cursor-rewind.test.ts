@@ -48,20 +48,23 @@ it.each([
   await expect(result(fence.confirm())).rejects.toMatchObject({ code: 'not-leader' });
 });
 
-it('rewinds cursors that are too large for one transaction together', async () => {
+it.each([
+  { cause: 'metadata', count: 300, group: 'billing', metadata: 'm'.repeat(4096) },
+  { cause: 'group names', count: 500, group: 'ж'.repeat(125), metadata: '' },
+])('rewinds cursors whose $cause would not fit into one transaction', async ({ count, group, metadata }) => {
   const nodes = await LogNodes.open('large', 'abc');
   onTestFinished(() => nodes.stop());
   const { system } = nodes;
-  const cursor = { ...firstCursor({ createdMs: 0 }), metadata: 'm'.repeat(4096) };
-  const ends = new Map(Array.from({ length: 300 }, (_, at) => [`${at}`.padStart(32, '0'), 5]));
+  const log = '0'.repeat(32);
+  const value = encodeCursor({ ...firstCursor({ createdMs: 0 }), metadata });
   const puts = Array.from(
-    ends.keys(),
-    (log) => ({ kind: 'put', key: groupKeys.cursor('billing', log), value: encodeCursor(cursor) }) as const,
+    { length: count },
+    (_, at) => ({ kind: 'put', key: groupKeys.cursor(`${group}${at}`, log), value }) as const,
   );
   const fence = new CoordinatorFence('a', system.store);
   await system.result(fence.take());
   await system.result(fence.write(puts));
-  await system.result(rewindLogs(ends, system));
+  await system.result(rewindLogs(new Map([[log, 5]]), system));
   const stored = await system.result(Promise.all(puts.map(({ key }) => system.store.get(key))));
-  expect(stored.map((entry) => decodeCursor(entry!).epoch)).toEqual(Array(300).fill(1));
+  expect(stored.map((entry) => decodeCursor(entry!).epoch)).toEqual(Array(count).fill(1));
 });
