@@ -33,13 +33,17 @@ async function started() {
   return { place, client, processed, erase, cursorIn };
 }
 
-it('restores all partitions of a log that was deleted during a run', async () => {
+it.each(['old', 'restored'])('restores all partitions of a log (%s) that was deleted during a run', async (kind) => {
   const { place, client, erase } = await started();
   await client.logs.create('orders', { partitions: 20 });
   await Promise.all(Array.from({ length: 20 }, (_, at) => client.log(`orders/${at}`).append(Buffer.from('tea'))));
   const warn = vi.spyOn(process, 'emitWarning');
   await backUp(place, client);
   expect(warn).not.toHaveBeenCalled();
+  if (kind === 'restored') {
+    await erase('orders');
+    await restoreLog(place, client, { name: 'orders' });
+  }
 
   const open = Reflect.get(DirectoryChange.prototype, 'open');
   const opened = new Set<string>();
@@ -51,6 +55,34 @@ it('restores all partitions of a log that was deleted during a run', async () =>
   });
   expect(await backUp(place, client)).toMatchObject({ vanished: ['orders'] });
   expect((await restoreLog(place, client, { name: 'orders' })).logs).toHaveLength(20);
+});
+
+it('restores the dead letters of a log that was deleted after a run had copied it', async () => {
+  const { place, client, erase } = await started();
+  await client.logs.create('orders');
+  await client.log('orders').append(Buffer.from('tea'));
+  const deadLetter = vi.fn();
+  const worker = client.consumer({ group: 'work', logs: 'orders', maxAttempts: 1, on: { error() {}, deadLetter } });
+  void worker.run(() => Promise.reject(new Error('out of stock')));
+  await vi.waitFor(() => expect(deadLetter).toHaveBeenCalled(), { timeout: 30_000 });
+  await worker.close();
+  await backUp(place, client);
+
+  const [log, letters] = await Promise.all(['orders', 'orders.dead'].map((name) => client.logs.describe(name)));
+  const open = Reflect.get(DirectoryChange.prototype, 'open');
+  let closed: unknown;
+  vi.spyOn(DirectoryChange.prototype, 'open').mockImplementation(async function (this: DirectoryChange, copy) {
+    if (copy.includes(letters!.id)) {
+      await vi.waitFor(() => expect(closed).toHaveBeenCalled(), { timeout: 30_000 });
+      await erase('orders');
+    }
+    const writer = await open.call(this, copy);
+    if (copy.includes(log!.id)) closed = vi.spyOn(writer, 'close');
+    return writer;
+  });
+  await backUp(place, client);
+  await restoreLog(place, client, { name: 'orders' });
+  expect(await client.log('orders.dead').get(0)).toMatchObject({ offset: 0 });
 });
 
 it('completes a run during which a log grows and is then deleted', async () => {

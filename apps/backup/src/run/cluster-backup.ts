@@ -13,6 +13,7 @@ import type { OpenBackup } from '../backup-place.js';
 import { withEarlierCopies } from '../earlier-copies.js';
 import { BackupError, type ExpectedError } from '../errors.js';
 import { BackupRun, type Outcome } from './backup-run.js';
+import { withoutDeletedLogs } from './deleted-logs.js';
 import {
   completeLogs,
   groupsOf,
@@ -255,16 +256,9 @@ async function entriesAfter(
     known.add(each.earlier.id);
   }
   const deniedIds = new Set(denied.map(({ earlier }) => earlier.id));
-  // A partitioned log that was deleted during the run leaves as a whole. Otherwise a restore would
-  // prefer the partitions that were copied in time to the last point, which has all of them.
-  const deleted = new Set([...missing.values()].flatMap((old) => old?.partition?.id ?? []));
-  for (const { partition } of [...second, ...denied.map(({ earlier }) => earlier)]) deleted.delete(partition?.id ?? '');
-  return {
-    contents: contents.filter(({ partition }) => !deleted.has(partition?.id ?? '')),
-    failures,
-    known,
-    deniedIds,
-  };
+  const gone = [...missing].map(([id, old]) => outcomes.get(id)?.log ?? old!);
+  const remaining = [...second, ...denied.map(({ earlier }) => earlier)];
+  return { contents: withoutDeletedLogs(contents, gone, remaining), failures, known, deniedIds };
 }
 
 /** The logs of a second list that have kept their names, or whose ids and names are both new. */
