@@ -62,8 +62,9 @@ export class PromisedLog {
   readonly absence: Outage = new Outage();
   /** For commands, which are valid only while the log exists. */
   readonly turns: Turns = new Turns();
-  /** The records that trims have removed. */
-  readonly trimmed: Numbered[] = [];
+  /** By partition: the trimmed records that workers must either get or be told of. */
+  readonly trimmed: Map<string, readonly Numbered[]> = new Map();
+  trims = 0;
   /** Called before a restore, with the time at which its backup began. */
   readonly onRestore: ((backupMs: number) => void)[] = [];
   #backup: { readonly beganMs: number; readonly records: ReadonlySet<string> } | undefined;
@@ -86,15 +87,18 @@ export class PromisedLog {
     for (const record of this.ledger.records('sent', 'acknowledged')) {
       if (!records.has(idOf(record))) this.ledger.note(record, 'optional');
     }
+    const isInBackup = (record: Numbered): boolean => records.has(idOf(record));
+    for (const [partition, trimmed] of this.trimmed) this.trimmed.set(partition, trimmed.filter(isInBackup));
   }
 
   announceRestore(): void {
     for (const listener of this.onRestore) listener(this.#backup!.beganMs);
   }
 
-  trim(records: readonly Numbered[]): void {
+  trim(partition: string, records: readonly Numbered[]): void {
     for (const record of records) this.ledger.note(record, 'optional');
-    this.trimmed.push(...records);
+    this.trimmed.set(partition, [...(this.trimmed.get(partition) ?? []), ...records]);
+    this.trims += 1;
   }
 }
 

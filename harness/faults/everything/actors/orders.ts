@@ -74,8 +74,7 @@ function startReaderFromEnd({ model, readers }: World, client: Commitlog<Numbere
       }
     } catch (error) {
       if (signal.aborted) return;
-      const isOvertaken =
-        (error as { readonly code?: string }).code === 'OFFSET_OUT_OF_RANGE' && log.trimmed.length > 0;
+      const isOvertaken = (error as { readonly code?: string }).code === 'OFFSET_OUT_OF_RANGE' && log.trims > 0;
       if (!isOvertaken) model.reportError('the reader from the end', log, beganMs, error);
       const passed = missing().filter((record) => checker.hasReached(record));
       model.reportRecords('skipped', 'records that the reader from the end has passed over', passed);
@@ -93,12 +92,13 @@ async function trim({ model, operator }: World, client: Commitlog<Numbered>, ran
   const removed = random.chance(0.2) ? stable : stable.slice(0, random.below(100));
   if (removed.length === 0) return;
   const before = removed.at(-1)!.offset + 1;
-  model.orders.trim(removed.map(({ value }) => value));
+  const records = removed.map(({ value }) => value);
+  model.orders.trim(partition, records);
   await operator.command(['log', 'trim', partition, '--before', `${before}`], async () => {
-    const records = await stableRecordsOf(client, partition);
+    const left = await stableRecordsOf(client, partition);
     // Records that were appended together with the first one to keep stay, too.
-    const kept = records.find(({ offset }) => offset >= before);
-    return records.every(({ offset, timeMs }) => offset >= before || timeMs === kept?.timeMs);
+    const kept = left.find(({ offset }) => offset >= before);
+    return left.every(({ offset, timeMs }) => offset >= before || timeMs === kept?.timeMs);
   });
 }
 

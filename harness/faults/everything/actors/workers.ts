@@ -139,6 +139,8 @@ class Team {
       }
       note(`a worker has sought offset ${target.offset} of ${log}`);
       this.#allowRepeats(isAfter);
+      // If trimmed jobs were still waiting, the program itself has passed over them.
+      model.orders.trimmed.delete(log);
       const isDelivered = (): boolean => (this.#jobs.get(idOf(target.value))?.deliveredMs ?? 0) > soughtMs;
       const what = `the seek to offset ${target.offset} of ${log} delivers that record`;
       await model.expect('withoutEffect', what, () => isDelivered() || worker.errors > errors);
@@ -168,7 +170,7 @@ class Team {
     });
     await operator.command(['group', 'replay', group]);
     await model.catchUp('the workers, with a replay,', this.#finished);
-    const missed = model.orders.trimmed.filter((record) => !this.#delivered.has(record));
+    const missed = [...model.orders.trimmed.values()].flat().filter((record) => !this.#delivered.has(record));
     model.reportRecords('skipped', 'trimmed records that no worker was told of', missed.slice(this.#told));
     await Promise.all(this.#workers.map(({ consumer }) => consumer.close()));
   }
