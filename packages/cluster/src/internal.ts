@@ -5,21 +5,25 @@
  */
 
 export { addressText, isIp, parseAddress } from './address.js';
-export type { Alarm, LimitUse } from './alarms.js';
+export type { Alarm, Alarms, LimitUse } from './alarms.js';
 export type { Followers } from './health/followers.js';
 export type { InSyncReplicas } from './health/in-sync-replicas.js';
 export { CompleteMark } from './identity/complete-mark.js';
 export { newId, readIdentity, storageIdIn } from './identity/data-directory.js';
 export { logOfSetAside, setAsidePath } from './identity/set-aside.js';
 export { decodeClusterState } from './members/cluster-state.js';
-export { abortedAfter, type Group, handOverAll, leadsOthers } from './members/hand-over.js';
-export { isGone, tagNames } from './members/roster.js';
+export { abortedAfter, type Group, handOverAll, leadsOthers, successorOf } from './members/hand-over.js';
+export type { GossipKeys } from './members/gossip-keys.js';
+export type { ProtocolUpgrade } from './members/protocol-upgrade.js';
+export { setRecordLimit } from './members/record-limit.js';
+export type { Removals } from './members/removals.js';
+export { isGone, storageHintOf, tagNames } from './members/roster.js';
+export { setTargetVoters } from './members/target-voters.js';
 export { nextOdd, oddUpTo } from './members/voter-count.js';
 export { countInZone } from './members/zones.js';
 export { ClusterView } from './node/cluster-view.js';
 export { joinIfNew } from './node/joining.js';
 export { LocalNode } from './node/local-node.js';
-export { MemberService, type MemberServiceComponents } from './node/member-service.js';
 export { type NodeJournal, openNodeJournal, readNodeJournal } from './node/node-journal.js';
 export type { NodeComponents, NodeParts, NodeSettings } from './node/node-parts.js';
 export { ofThisNode } from './peers/forwarding.js';

@@ -4,30 +4,34 @@ import {
   type CallContext,
   type CompleteHandlers,
   encodeBlocking,
+  notLeader,
   requireInteger,
   requireLogName,
 } from '@commitlog/api';
 import { protocolNumbers } from '@commitlog/api/peer';
-import { type Broker, type NodeLogs, withAddress } from '@commitlog/broker';
+import { type Broker, withAddress } from '@commitlog/broker';
 import { needsUpgrade, toApiError, withCatalog } from '@commitlog/broker/internal';
 import {
   decodeClusterState,
   type InSyncReplicas,
-  MemberService,
-  type MemberServiceComponents,
+  type GossipKeys,
+  type Group,
+  setRecordLimit,
+  setTargetVoters,
+  successorOf,
 } from '@commitlog/cluster/internal';
 import type { DiskForecast } from '@commitlog/replicated-log';
-import type { Clock } from '@commitlog/runtime';
+import { nodeOf } from '@commitlog/raft';
+import type { Clock, Wakeup } from '@commitlog/runtime';
 import { callOf } from './listener.js';
+import { describeMembers, isChanging, ownStatus, type StatusComponents } from './status-messages.js';
 
 type Definition = typeof adminV1.AdminServiceDefinition;
 
-export interface AdminServiceComponents extends MemberServiceComponents {
+export interface AdminServiceComponents extends StatusComponents {
   readonly broker: Pick<Broker, 'session'>;
-  /** The logs besides `default`; `undefined` until every node knows them. */
-  readonly logs: () =>
-    | Pick<NodeLogs, 'nodeRecords' | 'drainProgress' | 'health' | 'onlyCopiesOn' | 'replicas'>
-    | undefined;
+  readonly gossipKeys: GossipKeys;
+  readonly wakeup: Wakeup;
   readonly inSync: Pick<InSyncReplicas, 'current' | 'requireDispensable'>;
   readonly clock: Clock;
   readonly disk: Pick<DiskForecast, 'lookAhead'>;
@@ -39,16 +43,17 @@ export interface AdminServiceComponents extends MemberServiceComponents {
 const examplesMax = 20;
 /** The longest wait for a node's report on its followers. */
 const reportMsMax = 10_000;
+/** Interval between checks whether leadership has moved, in addition to checks after each event. */
+const everyMs = 20;
 
 /**
  * The admin API. Every node answers. If only the leader can do something, the others refuse, and
  * name the leader.
  */
-export class AdminService extends MemberService implements CompleteHandlers<Definition> {
+export class AdminService implements CompleteHandlers<Definition> {
   readonly #with: AdminServiceComponents;
 
   constructor(components: AdminServiceComponents) {
-    super(components);
     this.#with = components;
   }
 
@@ -64,10 +69,17 @@ export class AdminService extends MemberService implements CompleteHandlers<Defi
     }
     const space = await disk.lookAhead();
     return {
-      ...this.ownStatus(),
+      ...ownStatus(this.#with),
       ledLogs: this.#with.logs()?.replicas.ledCount,
       ...(space && { diskUsedBytes: BigInt(space.usedBytes), diskFreeBytes: BigInt(space.freeBytes) }),
     };
+  }
+
+  listMembers(): adminV1.DecodedListMembersResponse {
+    const { view, removals } = this.#with;
+    const known = [...view.members].map(nodeOf);
+    const nodes = new Set([...known, ...view.gossip().map(({ name }) => name), ...removals.removed]);
+    return { members: [...nodes].sort().flatMap((node) => describeMembers(node, this.#with)) };
   }
 
   async addMember(
@@ -75,7 +87,7 @@ export class AdminService extends MemberService implements CompleteHandlers<Defi
     { signal }: CallContext,
   ): Promise<adminV1.DecodedAddMemberResponse> {
     const { removals, logs } = this.#with;
-    await this.asLeader(async () => {
+    await this.#asLeader(async () => {
       const records = logs()?.nodeRecords;
       // A node that was drained before its removal can store logs again.
       if (removals.removed.has(nodeId) && records?.draining.has(nodeId)) {
@@ -83,7 +95,7 @@ export class AdminService extends MemberService implements CompleteHandlers<Defi
       }
       await removals.add(requireNode(nodeId));
     });
-    return { member: this.membersOf(nodeId)[0] };
+    return { member: describeMembers(nodeId, this.#with)[0] };
   }
 
   async removeMember(
@@ -91,7 +103,7 @@ export class AdminService extends MemberService implements CompleteHandlers<Defi
     { signal }: CallContext,
   ): Promise<adminV1.DecodedRemoveMemberResponse> {
     const { removals, inSync } = this.#with;
-    await this.asLeader(async () => {
+    await this.#asLeader(async () => {
       if (!force && !removals.removed.has(nodeId)) await inSync.requireDispensable(nodeId);
       await removals.remove(requireNode(nodeId), signal, force ? [] : await this.#onlyCopiesOn(nodeId));
     });
@@ -115,7 +127,7 @@ export class AdminService extends MemberService implements CompleteHandlers<Defi
     const [logs, system] = [this.#with.logs(), this.#with.system()];
     const progress = await logs?.drainProgress(node).catch(() => undefined);
     if (progress === undefined || system === undefined) return undefined;
-    return progress.logsLeft + (this.mayVote(node, system) ? 1 : 0);
+    return progress.logsLeft + (mayVote(node, system) ? 1 : 0);
   }
 
   async drainNode(
@@ -191,11 +203,84 @@ export class AdminService extends MemberService implements CompleteHandlers<Defi
     const before = requireInteger('before_offset', request.beforeOffset);
     const trim = () => logs.trim(call, before, { isExact: request.isExact });
     return {
-      startOffset: BigInt(await (call.elsewhere === 'redirect' ? this.asLeader(trim) : this.translated(trim))),
+      startOffset: BigInt(await (call.elsewhere === 'redirect' ? this.#asLeader(trim) : this.#translated(trim))),
     };
   }
 
-  protected async translated<T>(work: () => Promise<T>): Promise<T> {
+  async transferLeadership(
+    { toNodeId }: adminV1.TransferLeadershipRequest,
+    { signal }: CallContext,
+  ): Promise<adminV1.TransferLeadershipResponse> {
+    const { log, wakeup } = this.#with;
+    await this.#asLeader(async () => {
+      const target = successorOf(log, toNodeId);
+      if (target === log.member.self) return;
+      await log.member.transfer(target);
+      await wakeup.until(() => log.member.leader !== null, { everyMs, signal });
+      if (log.member.leader !== target) {
+        throw new ApiError('ABORTED', `"${nodeOf(target)}" did not take over in time, and is not the leader`);
+      }
+    });
+    return { leaderId: nodeOf(log.member.leader ?? log.member.self), term: BigInt(log.member.status.term) };
+  }
+
+  async setRecordLimit({ recordBytesMax }: adminV1.SetRecordLimitRequest): Promise<adminV1.SetRecordLimitResponse> {
+    await this.#asLeader(() => setRecordLimit(this.#with.log, recordBytesMax));
+    return {};
+  }
+
+  finalizeUpgrade(): Promise<adminV1.FinalizeUpgradeResponse> {
+    return this.#asLeader(() => this.#with.upgrade.finalize());
+  }
+
+  async setTargetVoters({ targetVoters }: adminV1.SetTargetVotersRequest): Promise<adminV1.SetTargetVotersResponse> {
+    const { log, wakeup } = this.#with;
+    await this.#asLeader(() => setTargetVoters(log, targetVoters));
+    wakeup.ring();
+    return {};
+  }
+
+  async listGossipKeys(
+    _: adminV1.ListGossipKeysRequest,
+    { signal }: CallContext,
+  ): Promise<adminV1.ListGossipKeysResponse> {
+    const { keys, unreachable } = await this.#with.gossipKeys.list(signal);
+    return {
+      keys: keys.map(({ id, nodes, encrypting }) => ({ id, nodeIds: [...nodes], sealingNodeIds: [...encrypting] })),
+      unreachableNodeIds: [...unreachable],
+    };
+  }
+
+  async installGossipKey(
+    { key }: adminV1.InstallGossipKeyRequest,
+    { signal }: CallContext,
+  ): Promise<adminV1.InstallGossipKeyResponse> {
+    const { id, unreachable } = await this.#with.gossipKeys.install(key, signal);
+    return { keyId: id, unreachableNodeIds: [...unreachable] };
+  }
+
+  async useGossipKey(
+    { keyId }: adminV1.UseGossipKeyRequest,
+    { signal }: CallContext,
+  ): Promise<adminV1.UseGossipKeyResponse> {
+    return { unreachableNodeIds: [...(await this.#with.gossipKeys.use(keyId, signal))] };
+  }
+
+  async removeGossipKey(
+    { keyId }: adminV1.RemoveGossipKeyRequest,
+    { signal }: CallContext,
+  ): Promise<adminV1.RemoveGossipKeyResponse> {
+    return { unreachableNodeIds: [...(await this.#with.gossipKeys.remove(keyId, signal))] };
+  }
+
+  async #asLeader<T>(work: () => Promise<T>): Promise<T> {
+    const { log, view } = this.#with;
+    if (!log.member.isLeader) throw notLeader(view.leader);
+    return await this.#translated(work);
+  }
+
+  /** Converts the errors of a log to those that clients get. */
+  async #translated<T>(work: () => Promise<T>): Promise<T> {
     const { view } = this.#with;
     try {
       return await work();
@@ -203,6 +288,11 @@ export class AdminService extends MemberService implements CompleteHandlers<Defi
       throw withAddress(toApiError(error), (node) => view.addressOf(node));
     }
   }
+}
+
+function mayVote(node: string, group: Group): boolean {
+  const { voters } = group.member.status.configuration.configuration;
+  return isChanging(group) || voters.some((voter) => nodeOf(voter) === node);
 }
 
 function requireNode(nodeId: string): string {

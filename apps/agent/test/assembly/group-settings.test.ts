@@ -5,7 +5,7 @@ import { SeededRandom, SimulatedClock, SimulatedDisk } from '@commitlog/simulati
 import { expect, it } from 'vitest';
 import { defaultLogSettings, nodeSettings, sharedLogSettings } from '../../src/assembly/group-settings.js';
 import { resolveConfiguration } from '../../src/configuration/configuration.js';
-import { AdminService, type AdminServiceComponents } from '../../src/grpc/admin-service.js';
+import { ownStatus, type StatusComponents } from '../../src/grpc/status-messages.js';
 
 const { configuration } = resolveConfiguration({
   settings: { 'node-id': 'n1', 'data-dir': '/data', insecure: true, bootstrap: true },
@@ -31,24 +31,24 @@ async function idleNode() {
   };
   await pass(15_000);
   expect(log.member.status).toMatchObject({ role: 'leader', isAsleep: true });
-  const admin = new AdminService({
+  const components = {
     ...{ log, view: {}, system: () => undefined, upgrade: { heldBackBy: [] }, catchUp: { isDone: true } },
     logs: () => undefined,
     alarms: { current: [] },
-  } as unknown as AdminServiceComponents);
-  return { disk, pass, admin, [Symbol.asyncDispose]: () => log.close().then(() => host.stop()) };
+  } as unknown as StatusComponents;
+  return { disk, pass, components, [Symbol.asyncDispose]: () => log.close().then(() => host.stop()) };
 }
 
 it('reports a full disk, and free space, within seconds while `default` is idle', async () => {
   await using node = await idleNode();
-  const { disk, pass, admin } = node;
+  const { disk, pass, components } = node;
   disk.capacityBytes = disk.usedBytes;
   await pass(3100);
-  expect(admin.ownStatus()).toMatchObject({ isDiskFull: true, isRefusingAppends: true });
+  expect(ownStatus(components)).toMatchObject({ isDiskFull: true, isRefusingAppends: true });
   await pass(15_000);
   disk.capacityBytes = Number.POSITIVE_INFINITY;
   await pass(1200);
-  expect(admin.ownStatus()).toMatchObject({ isDiskFull: false, isRefusingAppends: false });
+  expect(ownStatus(components)).toMatchObject({ isDiskFull: false, isRefusingAppends: false });
 });
 
 it.each([
