@@ -3,16 +3,15 @@ import { searchNames } from '@commitlog/catalog/internal';
 import { AgentError, DataDirectory, type HostNames } from '@commitlog/cluster';
 import { addressText, joinIfNew, KeyringFile, openNodeJournal, Quarantine } from '@commitlog/cluster/internal';
 import { cursorsIn } from '@commitlog/groups/internal';
-import {
-  type Address,
-  type Clock,
-  type ConnectionLimit,
-  collectInTurns,
-  type Datagrams,
-  type Files,
-  type Logger,
-  type OnConnectionLimit,
-  type Random,
+import type {
+  Address,
+  Clock,
+  ConnectionLimit,
+  Datagrams,
+  Files,
+  Logger,
+  OnConnectionLimit,
+  Random,
 } from '@commitlog/runtime';
 import { ClusterNode } from './assembly/cluster-node.js';
 import { GrpcServers } from './assembly/grpc-servers.js';
@@ -29,7 +28,6 @@ import { DiskSpaceWatch } from './observability/disk-space.js';
 import { DiskSpeedWatch } from './observability/disk-speed.js';
 import { type EndpointAnswer, type EndpointRequest, Endpoints } from './observability/endpoints.js';
 import { LimitWatch } from './observability/limit-watch.js';
-import { LogActivity } from './observability/log-activity.js';
 import { Metrics } from './observability/metrics.js';
 import { TraceStreams } from './observability/trace-streams.js';
 import { listStoredLogs } from './offline/stored-ends.js';
@@ -332,35 +330,10 @@ export class Agent {
 
   #newMetrics({ nodeId, tls, audit }: NodeSecurity): Metrics {
     const { clock, version } = this.#with;
-    const activity = new LogActivity(clock);
+    const isReady = (): boolean => this.#notReady === undefined;
     return new Metrics(
       { node: nodeId, version },
-      {
-        clock,
-        log: () => this.#node?.log,
-        replicas: () => this.#node?.replicas ?? [],
-        store: () => this.#node?.system.opened,
-        gossip: () => this.#node?.gossip.membership,
-        isRemoved: (node) => this.#node?.removed.has(node) === true,
-        sleepingGroups: () => this.#node?.sleepingGroups,
-        processorShortage: () => this.#node?.processorShortage,
-        tls,
-        audit,
-        isReady: () => this.#notReady === undefined,
-        alarms: () => this.#node?.alarms,
-        underReplicatedLogs: () => this.#node?.logs.underReplicated,
-        outOfSync: () => this.#node?.followers.outOfSync(),
-        disk: () => this.#node?.disk.forecast.outlook,
-        traceViewers: () => this.#trace.viewers,
-        logs: async () => activity.observe(await collectInTurns(this.#node?.logSamples() ?? [], clock)),
-        lastRuns: () => this.#node?.lastRuns() ?? [],
-        archives: () => this.#node?.logs,
-        background: () => this.#node?.logs.replicas,
-        transactions: () =>
-          this.#node && { health: this.#node.groups.transactionHealth, isCoordinator: this.#node.system.isLeader },
-        pendingLetters: async () => (await this.#node?.pendingLetters()) ?? [],
-        groupLags: async () => (await this.#node?.groupLags()) ?? [],
-      },
+      { node: () => this.#node, isReady, trace: this.#trace, tls, audit, clock },
     );
   }
 

@@ -13,15 +13,15 @@ import { type Broker, withAddress } from '@commitlog/broker';
 import { needsUpgrade, toApiError, withCatalog } from '@commitlog/broker/internal';
 import {
   decodeClusterState,
-  type InSyncReplicas,
   type GossipKeys,
   type Group,
+  type InSyncReplicas,
   setRecordLimit,
   setTargetVoters,
   successorOf,
 } from '@commitlog/cluster/internal';
-import type { DiskForecast } from '@commitlog/replicated-log';
 import { nodeOf } from '@commitlog/raft';
+import type { DiskForecast } from '@commitlog/replicated-log';
 import type { Clock, Wakeup } from '@commitlog/runtime';
 import { callOf } from './listener.js';
 import { describeMembers, isChanging, ownStatus, type StatusComponents } from './status-messages.js';

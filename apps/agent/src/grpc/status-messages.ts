@@ -86,7 +86,10 @@ function storeStatus(system: Group | undefined, view: ClusterView): adminV1.Stor
 }
 
 /** One entry for each disk of a member, or one entry for a node that is not a member. */
-export function describeMembers(node: string, { log, logs, view, removals }: StatusComponents): adminV1.DecodedMember[] {
+export function describeMembers(
+  node: string,
+  { log, logs, view, removals }: StatusComponents,
+): adminV1.DecodedMember[] {
   const { status } = log.member;
   const gossiped = view.gossip().find(({ name }) => name === node);
   const common = {

@@ -1,21 +1,23 @@
 import type { CallObserver } from '@commitlog/api';
 import { replicationAlarms } from '@commitlog/api';
 import type { AuditTrail, ServerTls } from '@commitlog/auth/server';
-import type { ThrottleObserver, WaitObserver } from '@commitlog/broker';
-import type { Alarm } from '@commitlog/cluster/internal';
+import type { NodeLogs, ThrottleObserver, WaitObserver } from '@commitlog/broker';
+import type { Gossip, SystemGroup } from '@commitlog/cluster';
+import type { Alarm, Followers } from '@commitlog/cluster/internal';
+import type { GroupCoordinator } from '@commitlog/groups';
 import type { GroupLag, PendingLetters } from '@commitlog/groups/internal';
 import type { EndedRequest } from '@commitlog/http';
 import type { KvStore } from '@commitlog/kv';
-import type { Member as GossipMember, Membership } from '@commitlog/membership';
-import type { DiskOutlook, ReplicatedLog, ScrubProgress } from '@commitlog/replicated-log';
-import type { Clock, SyncTiming } from '@commitlog/runtime';
+import type { Member as GossipMember } from '@commitlog/membership';
+import type { DiskBudget, ReplicatedLog, ScrubProgress } from '@commitlog/replicated-log';
+import { type Clock, collectInTurns, type SyncTiming } from '@commitlog/runtime';
 import { Counter, Gauge, Registry } from 'prom-client';
-import { type Archives, registerArchiveMetrics } from './archives.js';
-import { type BackgroundWork, registerBackgroundMetrics } from './background-work.js';
+import { registerArchiveMetrics } from './archives.js';
+import { registerBackgroundMetrics } from './background-work.js';
 import { type CompactionObserver, type LogRun, registerCompactionMetrics } from './compaction-metrics.js';
 import { registerDiskSpaceMetrics } from './disk-space.js';
 import { registerSyncMetrics } from './disk-speed.js';
-import type { LogValues } from './log-activity.js';
+import { LogActivity, type LogSample } from './log-activity.js';
 import { processMetrics } from './process-metrics.js';
 import { ReplicationDelays } from './replication-delays.js';
 import {
@@ -27,50 +29,37 @@ import {
   registerWaitMetrics,
 } from './request-metrics.js';
 import { type Samples, ScrapedMetrics } from './scraped-metrics.js';
-import { type NodeTransactions, registerTransactionMetrics } from './transaction-metrics.js';
+import type { TraceStreams } from './trace-streams.js';
+import { registerTransactionMetrics } from './transaction-metrics.js';
 
-/**
- * Sources of the metrics, read on each scrape. Log and gossip do not exist yet while the node
- * starts.
- */
+/** What each scrape reads from the node. `ClusterNode` describes the members. */
+export interface MeasuredNode {
+  readonly log: ReplicatedLog;
+  readonly replicas: readonly ReplicatedLog[];
+  readonly system: Pick<SystemGroup, 'opened' | 'isLeader'>;
+  readonly logs: Pick<NodeLogs, 'archive' | 'replicas' | 'underReplicated'>;
+  readonly groups: Pick<GroupCoordinator, 'transactionHealth'>;
+  readonly gossip: Pick<Gossip, 'membership'>;
+  readonly followers: Pick<Followers, 'outOfSync'>;
+  readonly disk: Pick<DiskBudget, 'forecast'>;
+  readonly alarms: readonly Alarm[];
+  readonly removed: ReadonlySet<string>;
+  readonly sleepingGroups: number;
+  readonly processorShortage: number;
+  logSamples(): Iterable<LogSample>;
+  lastRuns(): Iterable<LogRun>;
+  groupLags(): Promise<readonly GroupLag[]>;
+  pendingLetters(): Promise<readonly PendingLetters[]>;
+}
+
 export interface MetricsComponents {
-  readonly clock: Clock;
-  readonly log: () => ReplicatedLog | undefined;
-  /** The replicas on this node that are Raft groups: `default`, other logs, and carriers. */
-  readonly replicas: () => readonly Pick<ReplicatedLog, 'member' | 'scrubbed' | 'producerCount'>[];
-  /** The key-value store of the cluster. */
-  readonly store: () => Pick<KvStore, 'member'> | undefined;
-  readonly gossip: () => Membership | undefined;
-  /** Whether a node was removed from the cluster. */
-  readonly isRemoved: (node: string) => boolean;
-  /** Number of Raft groups without work. */
-  readonly sleepingGroups: () => number | undefined;
-  /** The share of the recent time in which due work has waited for the processor. */
-  readonly processorShortage: () => number | undefined;
+  /** `undefined` until the node is open. */
+  readonly node: () => MeasuredNode | undefined;
+  readonly isReady: () => boolean;
+  readonly trace: Pick<TraceStreams, 'viewers'>;
   readonly tls: ServerTls | undefined;
   readonly audit: AuditTrail | undefined;
-  readonly isReady: () => boolean;
-  readonly alarms: () => readonly Alarm[] | undefined;
-  /** Only the leader of the catalog knows it. */
-  readonly underReplicatedLogs: () => number | undefined;
-  /** For each running node, the number of groups led by this one in which it is not in sync. */
-  readonly outOfSync?: () => ReadonlyMap<string, number> | undefined;
-  /** The last measurement of the disk. */
-  readonly disk?: () => DiskOutlook | undefined;
-  readonly traceViewers: () => number;
-  /** The busiest and the largest logs of this node, and the others together. */
-  readonly logs: () => readonly LogValues[] | Promise<readonly LogValues[]>;
-  /** The last runs of compaction on the logs that this node leads. */
-  readonly lastRuns: () => Iterable<LogRun>;
-  readonly background?: () => BackgroundWork | undefined;
-  /** @internal */
-  readonly archives?: () => Archives | undefined;
-  /** @internal */
-  readonly transactions?: () => NodeTransactions | undefined;
-  /** How far consumer groups are behind in the logs that this node leads. */
-  readonly groupLags: () => Promise<readonly GroupLag[]>;
-  /** The dead letters from the logs that this node leads. */
-  readonly pendingLetters: () => Promise<readonly PendingLetters[]>;
+  readonly clock: Clock;
 }
 
 const secondsPerDay = 86_400;
@@ -95,7 +84,8 @@ export class Metrics {
   readonly #scraped: ScrapedMetrics = new ScrapedMetrics(this.registry);
   readonly #problems: Counter<'kind'>;
 
-  constructor({ node, version }: { readonly node: string; readonly version: string }, components: MetricsComponents) {
+  constructor(labels: { readonly node: string; readonly version: string }, components: MetricsComponents) {
+    const { node, isReady, trace, clock } = components;
     const registers = [this.registry];
     const ofProcess = processMetrics();
     for (const { name } of ofProcess.getMetricsAsArray())
@@ -106,18 +96,18 @@ export class Metrics {
       labelNames: ['version', 'node'],
       registers,
     });
-    build.set({ version, node }, 1);
+    build.set({ version: labels.version, node: labels.node }, 1);
     this.observer = registerCallMetrics(this.registry);
     this.observeWait = registerWaitMetrics(this.registry);
     this.observeThrottle = registerThrottleMetrics(this.registry);
-    this.observeAppend = registerAppendMetrics(this.registry, components.clock);
-    this.observeCompaction = registerCompactionMetrics(this.registry, components.lastRuns);
-    registerBackgroundMetrics(this.registry, () => components.background?.());
-    registerArchiveMetrics(this.registry, () => components.archives?.());
-    registerTransactionMetrics(this.registry, () => components.transactions?.());
+    this.observeAppend = registerAppendMetrics(this.registry, clock);
+    this.observeCompaction = registerCompactionMetrics(this.registry, () => node()?.lastRuns() ?? []);
+    registerBackgroundMetrics(this.registry, () => node()?.logs.replicas);
+    registerArchiveMetrics(this.registry, () => node()?.logs);
+    registerTransactionMetrics(this.registry, node);
     this.observeHttp = registerHttpMetrics(this.registry);
     this.observeSync = registerSyncMetrics(this.registry);
-    registerDiskSpaceMetrics(this.registry, () => components.disk?.());
+    registerDiskSpaceMetrics(this.registry, () => node()?.disk.forecast.outlook);
     this.#problems = new Counter({
       name: 'commitlog_problems_total',
       help: 'Problems that the node recovered from, by kind. Its log has the details.',
@@ -125,50 +115,49 @@ export class Metrics {
       registers,
     });
     this.#scraped.gauge('commitlog_ready', '1 while this node serves requests and has caught up since its start.', () =>
-      Number(components.isReady()),
+      Number(isReady()),
     );
     this.#scraped.gauge(
       'commitlog_alarms',
       'Number of alarms of this node that make `commitlog cluster status` fail, except for followers that are not in sync.',
       // A follower that catches up after a restart needs no operator.
-      () =>
-        components.alarms()?.filter(({ kind, isWarning }) => !isWarning && kind !== replicationAlarms.outOfSync).length,
+      () => node()?.alarms.filter(({ kind, isWarning }) => !isWarning && kind !== replicationAlarms.outOfSync).length,
     );
     this.#scraped.gauges(
       'commitlog_out_of_sync_replicas',
       'Number of Raft groups that this node leads, and in which the voter of a running node is not in sync.',
       ['follower'],
-      () => Array.from(components.outOfSync?.() ?? [], ([follower, value]) => ({ labels: { follower }, value })),
+      () => Array.from(node()?.followers.outOfSync() ?? [], ([follower, value]) => ({ labels: { follower }, value })),
     );
     this.#scraped.gauge(
       'commitlog_warnings',
       'Number of warnings of this node in `commitlog cluster status`.',
-      () => components.alarms()?.filter(({ isWarning }) => isWarning).length,
+      () => node()?.alarms.filter(({ isWarning }) => isWarning).length,
     );
     this.#scraped.gauge(
       'commitlog_zone_warnings',
       'Number of warnings of this node about a zone that has the majority of a Raft group.',
-      () => components.alarms()?.filter(({ kind }) => kind === 'zone-majority').length,
+      () => node()?.alarms.filter(({ kind }) => kind === 'zone-majority').length,
     );
     this.#scraped.gauge(
       'commitlog_under_replicated_logs',
       'Number of logs with fewer voters than their settings and the members of the cluster allow.',
-      components.underReplicatedLogs,
+      () => node()?.logs.underReplicated,
     );
-    this.#scraped.gauge('commitlog_trace_viewers', 'Number of open trace streams.', components.traceViewers);
+    this.#scraped.gauge('commitlog_trace_viewers', 'Number of open trace streams.', () => trace.viewers);
     this.#scraped.gauge(
       'commitlog_raft_sleeping_groups',
       'Number of Raft groups on this node that have no work, and exchange no messages.',
-      components.sleepingGroups,
+      () => node()?.sleepingGroups,
     );
     this.#scraped.gauge(
       'commitlog_processor_shortage_ratio',
       'Share of about the last 10 s in which work that was due has waited for the processor.',
-      components.processorShortage,
+      () => node()?.processorShortage,
     );
-    this.#ofLog(components.log);
-    this.#ofLogs(components.logs);
-    this.#ofStore(components.store);
+    this.#ofLog(components);
+    this.#ofLogs(components);
+    this.#ofStore(components);
     this.#ofReplicas(components);
     this.#ofDelays(components);
     this.#ofScrub(components);
@@ -181,10 +170,10 @@ export class Metrics {
     this.#problems.inc({ kind });
   }
 
-  #ofLog(log: MetricsComponents['log']): void {
+  #ofLog({ node }: MetricsComponents): void {
     const of = (name: string, help: string, read: (log: ReplicatedLog) => number | undefined) =>
       this.#scraped.gauge(name, help, () => {
-        const open = log();
+        const open = node()?.log;
         return open && read(open);
       });
     // After a restart a node learns from the leader what is committed. Until then these would be 0.
@@ -230,8 +219,9 @@ export class Metrics {
     );
   }
 
-  #ofLogs(read: MetricsComponents['logs']): void {
-    const logs = sharedInScrape(async () => await read());
+  #ofLogs({ node, clock }: MetricsComponents): void {
+    const activity = new LogActivity(clock);
+    const logs = sharedInScrape(async () => activity.observe(await collectInTurns(node()?.logSamples() ?? [], clock)));
     this.#scraped.counters(
       'commitlog_log_appended_records_total',
       'Records that this node has appended since its start, as the leader of their logs.',
@@ -246,10 +236,10 @@ export class Metrics {
     );
   }
 
-  #ofStore(store: MetricsComponents['store']): void {
+  #ofStore({ node }: MetricsComponents): void {
     const of = (name: string, help: string, read: (member: KvStore['member']) => number) =>
       this.#scraped.gauge(name, help, () => {
-        const open = store();
+        const open = node()?.system.opened;
         return open && read(open.member);
       });
     of('commitlog_store_is_leader', "1 if this node leads the cluster's key-value store.", ({ isLeader }) =>
@@ -266,11 +256,11 @@ export class Metrics {
   }
 
   /** Sums over all Raft groups on this node. */
-  #ofReplicas({ replicas, store }: MetricsComponents): void {
+  #ofReplicas({ node }: MetricsComponents): void {
     const sum = (name: string, help: string, read: (member: KvStore['member']) => number) =>
       this.#scraped.gauge(name, help, () => {
-        const groups = [...replicas(), store()].filter((group) => group !== undefined);
-        return groups.length === 0 ? undefined : groups.reduce((total, { member }) => total + read(member), 0);
+        const open = node();
+        return open && raftMembersOf(open).reduce((total, member) => total + read(member), 0);
       });
     sum('commitlog_raft_leaderless_groups', 'Number of Raft groups on this node that know no leader.', ({ leader }) =>
       Number(leader === null),
@@ -280,19 +270,19 @@ export class Metrics {
       'Damaged batches on this disk that other nodes are asked for.',
       ({ status }) => status.unreadable,
     );
-    this.#scraped.gauge('commitlog_producers', 'Number of producers that the logs on this node remember.', () => {
-      const groups = replicas();
-      return groups.length === 0 ? undefined : groups.reduce((total, { producerCount }) => total + producerCount, 0);
-    });
+    this.#scraped.gauge('commitlog_producers', 'Number of producers that the logs on this node remember.', () =>
+      node()?.replicas.reduce((total, { producerCount }) => total + producerCount, 0),
+    );
   }
 
-  #ofDelays({ replicas, store, gossip, clock }: MetricsComponents): void {
+  #ofDelays({ node, clock }: MetricsComponents): void {
     const delays = new ReplicationDelays(clock);
     // Gossip often suspects an overloaded node, whose delay must not begin again at 0 then.
-    const isUp = (node: string): boolean => ['alive', 'suspect'].includes(gossip()?.member(node)?.status ?? '');
+    const isUp = (other: string): boolean =>
+      ['alive', 'suspect'].includes(node()?.gossip.membership?.member(other)?.status ?? '');
     const observe = () => {
-      const groups = [...replicas(), store()].flatMap((group) => group?.member ?? []);
-      return groups.length === 0 ? undefined : delays.observe(groups, isUp);
+      const open = node();
+      return open && delays.observe(raftMembersOf(open), isUp);
     };
     this.#scraped.gauge(
       'commitlog_raft_commit_delay_seconds',
@@ -310,13 +300,13 @@ export class Metrics {
     );
   }
 
-  #ofScrub({ replicas }: MetricsComponents): void {
+  #ofScrub({ node }: MetricsComponents): void {
     const counter = (name: string, help: string, read: (progress: ScrubProgress) => number): void => {
       // The counter grows by differences, so that it does not fall when a replica leaves this node.
       const counted = new WeakMap<object, number>();
       let total: number | undefined;
       this.#scraped.counter(name, help, () => {
-        for (const replica of replicas()) {
+        for (const replica of node()?.replicas ?? []) {
           const value = read(replica.scrubbed);
           total = (total ?? 0) + value - (counted.get(replica) ?? 0);
           counted.set(replica, value);
@@ -333,8 +323,9 @@ export class Metrics {
     );
   }
 
-  #ofGroups({ groupLags, pendingLetters }: MetricsComponents): void {
-    const lags = sharedInScrape(groupLags);
+  #ofGroups({ node }: MetricsComponents): void {
+    const lags = sharedInScrape(async () => (await node()?.groupLags()) ?? []);
+    const pendingLetters = async () => (await node()?.pendingLetters()) ?? [];
     const skipping = async () => (await lags()).filter(({ skipped }) => skipped > 0);
     this.#scraped.gauges(
       'commitlog_group_lag_records',
@@ -378,19 +369,20 @@ export class Metrics {
     );
   }
 
-  #ofGossip({ gossip, isRemoved }: MetricsComponents): void {
+  #ofGossip({ node }: MetricsComponents): void {
     this.#scraped.gauges('commitlog_gossip_members', 'Nodes known to gossip, by status.', ['status'], () => {
-      const members = gossip()?.members();
+      const members = node()?.gossip.membership?.members();
       if (members === undefined) return [];
+      const { removed } = node()!;
       // Gossip remembers a removed node that was stopped, but the cluster does not miss it.
-      const statuses = members.map(({ name, status }) => (status === 'failed' && isRemoved(name) ? 'left' : status));
+      const statuses = members.map(({ name, status }) => (status === 'failed' && removed.has(name) ? 'left' : status));
       const countOf = (status: string): number => statuses.filter((each) => each === status).length;
       return gossipStatuses.map((status) => ({ labels: { status }, value: countOf(status) }));
     });
     this.#scraped.gauge(
       'commitlog_gossip_health_score',
       'Lifeguard health score of this node: 0 is healthy, higher is slower.',
-      () => gossip()?.healthScore,
+      () => node()?.gossip.membership?.healthScore,
     );
   }
 
@@ -433,6 +425,11 @@ export class Metrics {
       events,
     );
   }
+}
+
+/** The node's members of all Raft groups, including `system`. */
+function raftMembersOf({ replicas, system }: MeasuredNode): readonly KvStore['member'][] {
+  return [...replicas, system.opened].flatMap((group) => group?.member ?? []);
 }
 
 /** All metrics of a scrape are collected in the same turn, and share one call of `read`. */

@@ -3,9 +3,10 @@ import type { Registry } from 'prom-client';
 import { ScrapedMetrics } from './scraped-metrics.js';
 
 /** What a node knows of transactions. */
-export interface NodeTransactions {
-  readonly health: Pick<TransactionHealth, 'endings' | 'oldestAgeMs'>;
-  readonly isCoordinator: boolean;
+interface NodeTransactions {
+  readonly groups: { readonly transactionHealth: Pick<TransactionHealth, 'endings' | 'oldestAgeMs'> };
+  /** Its leader is the coordinator. */
+  readonly system: { readonly isLeader: boolean };
 }
 
 /** @param read returns `undefined` while the node starts */
@@ -15,14 +16,18 @@ export function registerTransactionMetrics(registry: Registry, read: () => NodeT
     'commitlog_transactions_total',
     'Transactions that this node has finished as their coordinator, by outcome.',
     ['outcome'],
-    () => Object.entries(read()?.health.endings ?? {}).map(([outcome, value]) => ({ labels: { outcome }, value })),
+    () =>
+      Object.entries(read()?.groups.transactionHealth.endings ?? {}).map(([outcome, value]) => ({
+        labels: { outcome },
+        value,
+      })),
   );
   scraped.gauge(
     'commitlog_oldest_transaction_age_seconds',
     'Age of the oldest unfinished transaction, or 0. Only the coordinator reports it.',
     () => {
       const known = read();
-      return known?.isCoordinator ? known.health.oldestAgeMs / 1000 : undefined;
+      return known?.system.isLeader ? known.groups.transactionHealth.oldestAgeMs / 1000 : undefined;
     },
   );
 }

@@ -1,34 +1,43 @@
 import { nodeClock } from '@commitlog/runtime/node';
 import { expect, it } from 'vitest';
-import { Metrics, type MetricsComponents } from '../../src/observability/metrics.js';
+import { type MeasuredNode, Metrics, type MetricsComponents } from '../../src/observability/metrics.js';
 
 const starting: MetricsComponents = {
-  clock: nodeClock,
-  log: () => undefined,
-  replicas: () => [],
-  store: () => undefined,
-  gossip: () => undefined,
-  isRemoved: () => false,
-  sleepingGroups: () => undefined,
-  processorShortage: () => undefined,
+  node: () => undefined,
+  isReady: () => false,
+  trace: { viewers: 0 },
   tls: undefined,
   audit: undefined,
-  isReady: () => false,
-  alarms: () => undefined,
-  underReplicatedLogs: () => undefined,
-  traceViewers: () => 0,
-  logs: () => [],
+  clock: nodeClock,
+};
+
+const emptyNode = {
+  replicas: [],
+  system: {},
+  logs: { replicas: { groups: () => [], housekeeper: { costs: [] } } },
+  groups: { transactionHealth: { endings: {} } },
+  gossip: {},
+  followers: { outOfSync: () => new Map() },
+  disk: { forecast: {} },
+  alarms: [],
+  logSamples: () => [],
   lastRuns: () => [],
   groupLags: async () => [],
   pendingLetters: async () => [],
 };
 
+type NodeStub = { readonly [K in keyof MeasuredNode]?: unknown };
+
 function metricsOf(components: Partial<MetricsComponents>): Metrics {
   return new Metrics({ node: 'n1', version: '1' }, { ...starting, ...components });
 }
 
-function scraped(components: Partial<MetricsComponents>): Promise<ReadonlyMap<string, number>> {
-  return valuesOf(metricsOf(components));
+function metricsOfNode(node: NodeStub): Metrics {
+  return metricsOf({ node: () => ({ ...emptyNode, ...node }) as unknown as MeasuredNode });
+}
+
+function scraped(node: NodeStub): Promise<ReadonlyMap<string, number>> {
+  return valuesOf(metricsOfNode(node));
 }
 
 async function valuesOf({ registry }: Metrics): Promise<ReadonlyMap<string, number>> {
@@ -37,7 +46,7 @@ async function valuesOf({ registry }: Metrics): Promise<ReadonlyMap<string, numb
 }
 
 it('has no value of the log, Raft or gossip while the node starts', async () => {
-  const names = [...(await scraped({})).keys()].filter((name) => name.startsWith('commitlog_'));
+  const names = [...(await valuesOf(metricsOf({}))).keys()].filter((name) => name.startsWith('commitlog_'));
   expect(names.filter((name) => !name.includes('_bucket')).sort()).toEqual([
     'commitlog_append_seconds_count',
     'commitlog_append_seconds_sum',
@@ -56,7 +65,7 @@ it.each([undefined, 12.5])('has the days of the revocation list only if there is
   const status = { certificateDaysLeft: 80, authorityDaysLeft: 3000, revocationsDaysLeft: daysLeft, connections: 0 };
   const tls = { status } as unknown as NonNullable<MetricsComponents['tls']>;
   const audit = { counts: { 'policy-refused': 2 } } as unknown as NonNullable<MetricsComponents['audit']>;
-  const values = await scraped({ tls, audit });
+  const values = await valuesOf(metricsOf({ tls, audit }));
   expect(values.get('commitlog_tls_revocations_days_left')).toBe(daysLeft);
   expect(values.get('commitlog_tls_revocations_remaining_seconds')).toBe(daysLeft && daysLeft * 86_400);
   expect(values.get('commitlog_tls_certificate_days_left')).toBe(80);
@@ -66,41 +75,40 @@ it.each([undefined, 12.5])('has the days of the revocation list only if there is
 
 it('counts the warnings about zones separately', async () => {
   const alarms = ['zone-majority', 'clock-ahead'].map((kind) => ({ kind, message: '', isWarning: true }));
-  const values = await scraped({ alarms: () => alarms });
+  const values = await scraped({ alarms });
   expect(values.get('commitlog_warnings')).toBe(2);
   expect(values.get('commitlog_zone_warnings')).toBe(1);
 });
 
 it.each([true, false])('reports the age of transactions only on their coordinator (%s)', async (isCoordinator) => {
   const health = { endings: { committed: 3, aborted: 2, timed_out: 1 }, oldestAgeMs: 1500 };
-  const values = await scraped({ transactions: () => ({ health, isCoordinator }) });
+  const values = await scraped({ groups: { transactionHealth: health }, system: { isLeader: isCoordinator } });
   expect(values.get('commitlog_transactions_total{outcome="timed_out"}')).toBe(1);
   expect(values.get('commitlog_oldest_transaction_age_seconds')).toBe(isCoordinator ? 1.5 : undefined);
 });
 
 function replicaOf({ leader = 'n1@a' as string | null, unreadable = 0, bytes = 0 }) {
   const status = { unreadable, configuration: { configuration: { voters: [] } } };
-  const replica = { member: { leader, status }, producerCount: 2, scrubbed: { bytes, rounds: 0, damagedBatches: 0 } };
-  return replica as unknown as ReturnType<MetricsComponents['replicas']>[number];
+  return { member: { leader, status }, producerCount: 2, scrubbed: { bytes, rounds: 0, damagedBatches: 0 } };
 }
 
 it('counts damage and missing leaders in all logs and in the store', async () => {
   const values = await scraped({
-    replicas: () => [replicaOf({}), replicaOf({ unreadable: 2 }), replicaOf({ leader: null })],
-    store: () => replicaOf({ leader: null, unreadable: 1 }),
+    replicas: [replicaOf({}), replicaOf({ unreadable: 2 }), replicaOf({ leader: null })],
+    system: { opened: replicaOf({ leader: null, unreadable: 1 }) },
   });
   expect(values.get('commitlog_raft_unreadable_batches')).toBe(3);
   expect(values.get('commitlog_raft_leaderless_groups')).toBe(2);
 });
 
 it('counts the producers of all logs', async () => {
-  const values = await scraped({ replicas: () => [replicaOf({}), replicaOf({})] });
+  const values = await scraped({ replicas: [replicaOf({}), replicaOf({})] });
   expect(values.get('commitlog_producers')).toBe(4);
 });
 
 it('keeps the checked bytes of a replica that has left this node', async () => {
   const replicas = [replicaOf({ bytes: 10 }), replicaOf({ bytes: 200 })];
-  const metrics = metricsOf({ replicas: () => replicas });
+  const metrics = metricsOfNode({ replicas });
   expect((await valuesOf(metrics)).get('commitlog_scrub_bytes_total')).toBe(210);
   replicas[1] = replicaOf({ bytes: 5 });
   expect((await valuesOf(metrics)).get('commitlog_scrub_bytes_total')).toBe(215);
@@ -108,8 +116,7 @@ it('keeps the checked bytes of a replica that has left this node', async () => {
 
 it('counts a removed node that is down as one that has left', async () => {
   const members = () => ['n2', 'n3'].map((name) => ({ name, status: 'failed' }));
-  const gossip = () => ({ members }) as unknown as ReturnType<MetricsComponents['gossip']>;
-  const values = await scraped({ gossip, isRemoved: (node) => node === 'n3' });
+  const values = await scraped({ gossip: { membership: { members } }, removed: new Set(['n3']) });
   expect(values.get('commitlog_gossip_members{status="failed"}')).toBe(1);
   expect(values.get('commitlog_gossip_members{status="left"}')).toBe(1);
 });
@@ -139,11 +146,11 @@ it('has the front and the waiting lanes of a group with stored progress', async 
 
 it('has values of single logs, which are read once for each scrape', async () => {
   let reads = 0;
-  const logs = () => {
+  const logSamples = () => {
     reads += 1;
-    return [{ log: 'orders', appended: 5, bytes: 300 }];
+    return [{ id: 'a', name: 'orders', createdMs: Date.now() + 1000, isLeader: true, endOffset: 5, bytes: 300 }];
   };
-  const values = await scraped({ logs });
+  const values = await scraped({ logSamples });
   expect(values.get('commitlog_log_appended_records_total{log="orders"}')).toBe(5);
   expect(values.get('commitlog_log_stored_bytes{log="orders"}')).toBe(300);
   expect(reads).toBe(1);
@@ -177,8 +184,8 @@ it('has metrics of the process, also for several agents in one process', async (
 
 it('counts followers that are not in sync apart from the alarms', async () => {
   const values = await scraped({
-    outOfSync: () => new Map([['n2', 4]]),
-    alarms: () => ['out-of-sync', 'no-link'].map((kind) => ({ kind, message: '' })),
+    followers: { outOfSync: () => new Map([['n2', 4]]) },
+    alarms: ['out-of-sync', 'no-link'].map((kind) => ({ kind, message: '' })),
   });
   expect(values.get('commitlog_out_of_sync_replicas{follower="n2"}')).toBe(4);
   expect(values.get('commitlog_alarms')).toBe(1);
