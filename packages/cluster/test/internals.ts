@@ -3,10 +3,9 @@
 export type { StorageIds } from '../src/identity/data-directory.js';
 export { blame, openRepaired } from '../src/identity/member-repair.js';
 export { encodeClusterState } from '../src/members/cluster-state.js';
-export { lingerMs, successorOf } from '../src/members/hand-over.js';
+export { lingerMs } from '../src/members/hand-over.js';
 export { isDiskFull, storageTags } from '../src/members/roster.js';
 export { VoterClocks } from '../src/members/voter-clocks.js';
-export { Departure } from '../src/node/departure.js';
 export type { Network, NodeTransport } from '../src/node/network.js';
 export { identify } from '../src/peers/identify.js';
 export { keyIdOf } from '../src/peers/keyring-file.js';

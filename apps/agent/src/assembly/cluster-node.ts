@@ -22,18 +22,34 @@ import type {
   systemV1,
 } from '@commitlog/api/peer';
 import type { Tokens } from '@commitlog/auth/server';
-import { Broker, type CatalogLog, type NodeLogs, withAddress } from '@commitlog/broker';
+import { Broker, withAddress } from '@commitlog/broker';
 import { needsUpgrade, toApiError, withCatalog } from '@commitlog/broker/internal';
-import { recoveryServices } from '@commitlog/catalog/internal';
+import type { Bucket } from '@commitlog/bucket';
+import { NodeLogs } from '@commitlog/catalog';
+import { ClusterArchive, memberAsker, probeSender, recoveryServices, sealSender } from '@commitlog/catalog/internal';
 import type { Forwarding, Gossip, Identity, NodeAddresses, SystemGroup } from '@commitlog/cluster';
 import {
   type Alarm,
+  Alarms,
   type ClusterView,
+  clockAlarms,
+  clockToleranceMs,
+  Departure,
   type Followers,
   type InSyncReplicas,
+  isCutOff,
+  isMissing,
   type LimitUse,
-  LocalNode,
+  membershipService,
+  type NodeComponents,
   type NodeParts,
+  openParts,
+  openRepaired,
+  otherNodesOf,
+  processorAlarms,
+  Removals,
+  syncReports,
+  throttleAlarms,
 } from '@commitlog/cluster/internal';
 import type { GroupCoordinator } from '@commitlog/groups';
 import {
@@ -42,13 +58,15 @@ import {
   type GroupLag,
   NodeGroups,
   type PendingLetters,
+  rewindLogs,
   rewindRestored,
   storedOutcome,
 } from '@commitlog/groups/internal';
+import type { Journal } from '@commitlog/log';
 import { nodeOf } from '@commitlog/raft';
 import type { DiskBudget, ReplicatedLog } from '@commitlog/replicated-log';
 import type { Configuration } from '../configuration/settings.js';
-import { type ClientServices, clientServices } from '../grpc/client-services.js';
+import { type ClientServices, type ClientServicesComponents, clientServices } from '../grpc/client-services.js';
 import type { LogHandlers } from '../grpc/log-service.js';
 import { LogSizes } from '../grpc/log-sizes.js';
 import { pausesOf, quotaHandlers } from '../grpc/quota-handlers.js';
@@ -59,19 +77,32 @@ import { backgroundAlarms } from '../observability/background-work.js';
 import type { LogRun } from '../observability/compaction-metrics.js';
 import type { StoredReplica } from '../observability/disk-space.js';
 import type { LogSample } from '../observability/log-activity.js';
-import { batchBytesMaxUnder, foundingState, nodeSettings } from './group-settings.js';
-import { type NamedLogsComponents, namedLogsOf } from './named-logs.js';
+import type { Metrics } from '../observability/metrics.js';
+import { batchBytesMaxUnder, foundingState, type LogLimits, nodeLogsSettings, nodeSettings } from './group-settings.js';
 
-export interface ClusterNodeComponents extends NamedLogsComponents {
+export interface ClusterNodeComponents extends NodeComponents, LogLimits {
+  readonly metrics: Pick<Metrics, 'problem' | 'observeAppend' | 'observeCompaction'> &
+    Partial<Pick<Metrics, 'observeWait' | 'observeThrottle'>>;
   readonly version: string;
   readonly tokens: Tokens;
   /** The access control of this node. */
   readonly security: Security;
+  /** The bucket of the archive. */
+  readonly bucket?: Bucket | undefined;
+  /** Replaces the time between two claims on the archive, so that a simulation reaches it. */
+  readonly archiveRoundMs?: number | undefined;
+  /**
+   * Not for `default` and `system`. They have the state of the cluster, by which replicas are
+   * deleted and cursors are moved back, so damage to the journal must not reach them.
+   */
+  readonly journal?: Journal | undefined;
 }
 
 /** This node's part in a cluster: its logs, its broker, and the services on top of them. */
 export class ClusterNode implements ClientServices {
   readonly view: ClusterView;
+  /** The logs besides `default`. */
+  readonly logs: NodeLogs;
   /** The way to all logs, for every protocol. */
   readonly broker: Broker;
   readonly logService: LogHandlers;
@@ -97,184 +128,146 @@ export class ClusterNode implements ClientServices {
   readonly groups: GroupCoordinator;
   /** @internal */
   readonly disk: DiskBudget;
+  /** @internal */
+  readonly followers: Followers;
+  /** @internal */
+  readonly inSync: InSyncReplicas;
+  readonly #configuration: Configuration;
+  readonly #with: ClusterNodeComponents;
   readonly #parts: NodeParts;
-  readonly #local: LocalNode<NodeLogs>;
+  readonly #removals: Removals;
+  readonly #departure: Departure;
   readonly #nodeGroups: NodeGroups;
+  readonly #sizes: LogSizes;
+  readonly #alarms = new Alarms();
 
-  private constructor(configuration: Configuration, local: LocalNode<NodeLogs>, components: ClusterNodeComponents) {
-    const { parts, logs, removals, gossipKeys, upgrade } = local;
-    this.#parts = parts;
-    this.#local = local;
-    const { identity, features, log, system, roster, wakeup, gossip, transport } = parts;
-    const { clock, random, logger, version, tokens, security } = components;
-    const { clusterId, clusterName, nodeId } = identity;
-    const founding = foundingState(configuration, identity);
-    this.view = local.view;
-    local.alarms.watch(() => [...logs.sealer.alarms, ...logs.catchUp.alarms(), ...backgroundAlarms(logs.replicas)]);
-    local.alarms.watch(() => [...logs.zoneAlarms, ...logs.restoreAlarms, ...archiveAlarms(logs)]);
-    const namedLogs = () => (features.has('system') ? logs : undefined);
-    const { forwarding, host } = parts;
-    const broker = new Broker({
-      ...{ self: nodeId, main: log, logs: namedLogs, features, forwarding, security, wakeup, clock, random },
-      catalogReplica: () => system.opened!.member,
-      isSilent: (node) => host.isSilent(node),
-      isDown: (node) => host.isSilent(node) || (gossip.member(node) !== undefined && this.isMissing(node)),
-      isStopping: () => this.#local.departure.hasBegun,
-      reportUse: (ids) => system.reportUse(ids),
-      observeWait: components.metrics.observeWait,
-      rateOf: (kind, subject) => logs.quotas.rateOf(kind, subject),
-      observeThrottle: components.metrics.observeThrottle,
-      createsLogs: configuration['auto-create'],
-      logger,
-    });
-    this.broker = broker;
-    const principal = { kind: 'node', cluster: clusterName, nodeId } as const;
-    const batchBytesMax = (): number => batchBytesMaxUnder(log.metadata, founding);
-    this.batchBytesMax = batchBytesMax;
-    const coordinatorNode = (): string | undefined => {
-      const leader = system.opened?.member.leader;
-      return leader ? nodeOf(leader) : undefined;
-    };
-    this.#nodeGroups = new NodeGroups(
-      {
-        principal,
-        memberTimeoutMs: configuration['group-member-timeout'],
-        transactionTimeoutMsMax: configuration['transactions.max-timeout'],
-      },
-      {
-        log,
-        system,
-        logs,
-        features,
-        wakeup,
-        forwarding,
-        broker,
-        coordinatorNode,
-        hasFullDisk: parts.hasFullDisk,
-        batchBytesMax,
-        security,
-        clock,
-        random,
-        logger,
-      },
+  /** @internal Opens this node's log. The node takes part in the cluster after `start`. */
+  static async open(configuration: Configuration, components: ClusterNodeComponents): Promise<ClusterNode> {
+    const dir = components.directory.logPath(defaultLog);
+    const { journal: _, ...ofOwnGroups } = components;
+    // The catalog has the zones, and is opened after the parts.
+    let node: ClusterNode | undefined;
+    const zones = (): ReadonlyMap<string, string> => node?.zones ?? new Map();
+    const parts = await openRepaired(
+      (identity) => openParts(nodeSettings(configuration, identity, dir), { ...ofOwnGroups, storedOutcome, zones }),
+      components,
     );
-    this.groups = this.#nodeGroups.coordinator;
-    local.alarms.watch(() => (system.isLeader ? this.groups.transactionHealth.alarms() : []));
+    node = new ClusterNode(configuration, parts, components);
+    return node;
+  }
+
+  private constructor(configuration: Configuration, parts: NodeParts, components: ClusterNodeComponents) {
+    const { identity, features, log, system, roster, transport, forwarding } = parts;
+    const { clock } = components;
+    const founding = foundingState(configuration, identity);
+    this.#configuration = configuration;
+    this.#with = components;
+    this.#parts = parts;
+    this.view = parts.view;
     this.disk = parts.diskBudget;
-    const peers = (): string[] => this.view.nodes().filter((node) => node !== nodeId && parts.mayAnswer(node));
-    const sizes = new LogSizes({ replicas: logs.replicas, peers, forwarding });
-    const ofServices = {
-      ...{ broker, clusterId, features, gossip, tokens, clock },
-      batchBytesMax: this.batchBytesMax,
-      observeAppend: components.metrics.observeAppend,
-      followers: local.followers,
-      zoneOf: (node: string) => this.zones.get(node),
-      syncOfNodes: async () => {
-        const behind = await local.inSync.recentlyBehind();
-        return (node: string) => !this.isMissing(node) && !behind.includes(node);
-      },
-      sizes,
-      quotas: quotaHandlers({ self: nodeId, logs: namedLogs, rates: broker.rates, peers, forwarding }),
-      rewindRestored: (hidden: readonly CatalogLog[]) => rewindRestored(hidden, { store: system.store, clock, random }),
-      legacyClients: configuration['legacy-clients'],
-      groups: {
-        ...{ self: nodeId, coordinator: this.groups, deadLetters: this.#nodeGroups.deadLetters, forwarding },
-        jobs: this.#nodeGroups.jobs,
-        transactions: this.#nodeGroups.transactions,
-        atomicAppends: this.#nodeGroups.atomicAppends,
-        system: () => system.opened,
-        logs: () => (features.has('requests') ? logs : undefined),
-      },
-      admin: {
-        ...{ clusterId, log, nodeId, version, removals, wakeup, gossipKeys, upgrade },
-        catchUp: logs.catchUp,
-        alarms: local.alarms,
-        inSync: local.inSync,
-        clock,
-        disk: this.disk.forecast,
-        statusOf: (node: string, context: CallContext) => this.statusOf(node, context),
-        system: () => system.opened,
-        logs: namedLogs,
-      },
-    };
+    this.batchBytesMax = () => batchBytesMaxUnder(log.metadata, founding);
+
+    this.logs = this.#newLogs();
+    const { followers, inSync } = syncReports(parts, this.logs, components);
+    this.followers = followers;
+    this.inSync = inSync;
+    this.#removals = this.#newRemovals();
+    this.#departure = this.#newDeparture();
+    this.broker = this.#newBroker();
+    this.#nodeGroups = this.#newGroups();
+    this.groups = this.#nodeGroups.coordinator;
+    this.#watchAlarms();
+
+    // The services for clients.
+    this.#sizes = new LogSizes({ replicas: this.logs.replicas, peers: () => this.#peers, forwarding });
+    const ofServices = this.#clientServicesComponents();
     const services = clientServices((node) => roster.addressOf(node), ofServices);
     this.logService = services.logService;
     this.manyLogsService = services.manyLogsService;
     this.logsService = services.logsService;
     this.groupsService = services.groupsService;
     this.adminService = services.adminService;
-    this.streams = new ClusterStreams({ clusterId, broker, features, clock });
     this.external = clientServices((node) => roster.externalAddressOf(node), ofServices);
+    this.streams = new ClusterStreams({ clusterId: identity.clusterId, broker: this.broker, features, clock });
+    const { replicasService, inspectionService } = this.#replicaServices();
+    this.replicasService = replicasService;
+
+    // The services for other nodes.
+    this.inspectionService = inspectionService;
     this.raftService = transport.handlers;
     this.raftFrames = (frames, principal) => transport.serveFrames(frames, principal);
+    this.membershipService = this.#newMembershipService();
     this.systemService = system.service;
-    this.requestService = requestService(broker, logs.seals);
+    this.requestService = requestService(this.broker, this.logs.seals);
     this.coordinatorService = this.#nodeGroups.service;
-    const { inspector, replicasService } = recoveryServices({
-      ...{ self: nodeId, forwarding, clock, random, logger, withCatalog },
-      ...{ store: system.store, catalog: logs.catalog, replicas: logs.replicas },
-      requireUpgraded: () => {
-        if (!features.has('logRecovery')) throw needsUpgrade('the comparison and recovery of replicas');
-      },
-      cursorsAhead: (ends) => cursorsAhead(ends, { store: system.store, clock }),
-      abortTransactions: (logIds) => abortBeforeRecovery(logIds, { store: system.store, clock, random }),
-      isUp: (node) => node === nodeId || parts.mayAnswer(node),
-    });
-    this.replicasService = {
-      ...replicasService,
-      claimArchive: async () => ({ deletedClaims: await withCatalog(() => logs.archive!.takeOver()) }),
-    };
-    this.inspectionService = {
-      ...inspector,
-      checkBucket: async ({ probe }) => ({ problem: await logs.archive!.access.answer(probe) }),
-      listLedGroups: () => ({ groups: local.followers.report() }),
-      getLogSizes: ({ logIds }) => ({ sizes: sizes.own(logIds) }),
-      listThrottled: () => ({ pauses: pausesOf(broker.rates) }),
-      // The field is a double, which may be NaN.
-      claimSpace: async ({ node, bytes, leftOutOf }) => ({
-        disk: await parts.diskBudget.answer(node, Math.max(bytes || 0, 0), leftOutOf),
-      }),
-    };
-    this.membershipService = local.membershipService;
   }
 
-  /** @internal Opens this node's log. The node takes part in the cluster after `start`. */
-  static async open(configuration: Configuration, components: ClusterNodeComponents): Promise<ClusterNode> {
-    const dir = components.directory.logPath(defaultLog);
-    const { journal: _, ...ofOwnGroups } = components;
-    const local = await LocalNode.open((identity) => nodeSettings(configuration, identity, dir), {
-      ...ofOwnGroups,
-      storedOutcome,
-      newLogs: (parts) => namedLogsOf(configuration, parts, components),
-      toCallError: (error, view) => withAddress(toApiError(error), (node) => view.addressOf(node)),
-    });
-    return new ClusterNode(configuration, local, components);
+  /** Takes part in the cluster. Call this when the services are served. */
+  start(addresses: NodeAddresses): Promise<void>;
+  /** @deprecated Pass one object. */
+  start(port: number, address: string): Promise<void>;
+  async start(given: NodeAddresses | number, address = ''): Promise<void> {
+    const { gossip, transport, host, connections, reconciler, log, system, clocks, upgrade } = this.#parts;
+    await gossip.start(typeof given === 'number' ? { port: given, address, externalAddress: undefined } : given);
+    transport.contactFirst(otherNodesOf(log, system));
+    this.#with.quarantine.watch();
+    host.start();
+    connections.start();
+    reconciler.start();
+    system.start();
+    this.logs.start();
+    clocks.start();
+    upgrade.start();
+    this.followers.start();
+  }
+
+  /**
+   * Transfers the leadership of all groups to other nodes, where this node leads. Returns normally
+   * if no node takes over in time.
+   */
+  async handOver(): Promise<void> {
+    await this.#departure.handOver();
+  }
+
+  /** Removes this node from the cluster permanently. @throws if no leader does so in time */
+  async leave(): Promise<void> {
+    await this.#departure.leave();
+  }
+
+  /** Resolves when everything is synced. */
+  async close(): Promise<void> {
+    const { gossip, transport, host, connections, reconciler, log, system, clocks, upgrade } = this.#parts;
+    this.#nodeGroups.close();
+    this.broker.stop();
+    reconciler.stop();
+    connections.stop();
+    clocks.stop();
+    upgrade.stop();
+    this.followers.stop();
+    this.#parts.forwarding.close();
+    await this.#parts.check.close();
+    await gossip.stop();
+    const others = await Promise.allSettled([this.logs.close(), system.close()]);
+    const [main] = await Promise.allSettled([log.close()]);
+    await host.stop();
+    transport.close();
+    for (const closed of [main, ...others]) if (closed.status === 'rejected') throw closed.reason;
   }
 
   /** @internal */
   watchAlarms(source: () => Iterable<Alarm>): void {
-    this.#local.alarms.watch(source);
+    this.#alarms.watch(source);
   }
 
   /** @internal */
   get alarms(): readonly Alarm[] {
-    return this.#local.alarms.current;
+    return this.#alarms.current;
   }
 
   /** The limits of the whole cluster. Only the leader of the catalog reports them. @internal */
   limitUses(): LimitUse[] {
     if (!this.system.isLeader) return [];
-    return [...this.logs.limitUses(), this.groups.parts.rounds.limitUse, this.#local.removals.limitUse];
-  }
-
-  /** @internal */
-  get followers(): Followers {
-    return this.#local.followers;
-  }
-
-  /** @internal */
-  get inSync(): InSyncReplicas {
-    return this.#local.inSync;
+    return [...this.logs.limitUses(), this.groups.parts.rounds.limitUse, this.#removals.limitUse];
   }
 
   /** The zones of the nodes that have one. @internal */
@@ -289,11 +282,6 @@ export class ClusterNode implements ClientServices {
   /** The group `system`, with the key-value store of the cluster. */
   get system(): SystemGroup {
     return this.#parts.system;
-  }
-
-  /** The logs besides `default`. */
-  get logs(): NodeLogs {
-    return this.#local.logs;
   }
 
   /** The open replicas that are Raft groups: `default`, other logs, and carriers. */
@@ -390,12 +378,17 @@ export class ClusterNode implements ClientServices {
 
   /** Whether this node reaches no quorum, so that appends through it wait. @internal */
   get isCutOff(): boolean {
-    return this.#local.isCutOff;
+    const { host, log, system } = this.#parts;
+    return isCutOff({
+      voters: log.member.status.configuration.configuration.voters.map(nodeOf),
+      leaders: [log.member.leader, system.opened?.member.leader].flatMap((leader) => (leader ? [nodeOf(leader)] : [])),
+      unreachable: host.unreachable,
+    });
   }
 
   /** The nodes that were removed from the cluster, as far as this one knows. */
   get removed(): ReadonlySet<string> {
-    return this.#local.removals.removed;
+    return this.#removals.removed;
   }
 
   /** Whether this node was removed. It does not learn of a removal while it is disconnected. */
@@ -405,34 +398,239 @@ export class ClusterNode implements ClientServices {
 
   /** Whether a node is down or cut off, and not merely slow. */
   isMissing(node: string): boolean {
-    return this.#local.isMissing(node);
+    return isMissing(this.gossip.member(node), this.#parts.host.isHeard(node));
   }
 
-  /** Takes part in the cluster. Call this when the services are served. */
-  start(addresses: NodeAddresses): Promise<void>;
-  /** @deprecated Pass one object. */
-  start(port: number, address: string): Promise<void>;
-  async start(given: NodeAddresses | number, address = ''): Promise<void> {
-    await this.#local.start(typeof given === 'number' ? { port: given, address, externalAddress: undefined } : given);
+  #newLogs(): NodeLogs {
+    const { identity, system, features, gossip, clocks, wakeup, forwarding, mayAnswer } = this.#parts;
+    const { directory, quarantine, metrics, clock, random } = this.#with;
+    return new NodeLogs(
+      { ...nodeLogsSettings(this.#configuration, this.#parts, this.#with), dir: directory.logsPath },
+      {
+        ...this.#with,
+        ...this.#parts,
+        onLeader: () => wakeup.ring(),
+        isClockTrusted: () => clocks.isTrusted,
+        nodeCompaction: { features, onRun: metrics.observeCompaction },
+        archive: this.#newArchive(),
+        rewindCursors: (ends) => rewindLogs(ends, { store: system.store, clock, random }),
+        catalogClock: clocks.corrected,
+        latestMs: () => clocks.latestMs,
+        isUp: (node) => node === identity.nodeId || gossip.member(node)?.status === 'alive',
+        sendSeal: sealSender(forwarding),
+        accepted: { mark: quarantine.accepted, askMember: memberAsker(forwarding), mayAnswer },
+        announceDisk: (isFull) => gossip.announceDisk(isFull),
+      },
+    );
   }
 
-  /**
-   * Transfers the leadership of all groups to other nodes, where this node leads. Returns normally
-   * if no node takes over in time.
-   */
-  async handOver(): Promise<void> {
-    await this.#local.departure.handOver();
+  #newArchive(): ClusterArchive {
+    const { identity, log, system, gossip, roster, forwarding, check } = this.#parts;
+    const { bucket, archiveRoundMs: roundMs, quarantine, clock, random, logger } = this.#with;
+    const { clusterId, nodeId } = identity;
+    // The address of a node that is not alive may be the one that was saved on a copied disk.
+    const addressOf = (node: string) => (gossip.member(node)?.status === 'alive' ? roster.addressOf(node) : undefined);
+    return new ClusterArchive(
+      { clusterId, node: nodeId, readBytesMax: this.#configuration['archive.read-memory'], roundMs },
+      {
+        ...{ bucket, store: system.store, sendProbe: probeSender(forwarding), clock, random, logger },
+        isLeader: () => system.isLeader,
+        nodes: () => {
+          const { voters, learners } = log.member.status.configuration.configuration;
+          return [...voters, ...learners].map((member) => {
+            const id = nodeOf(member);
+            return { id, isVoter: voters.includes(member), address: addressOf(id) };
+          });
+        },
+        nodesToRescue: () => (quarantine.hasReplicas ? [nodeId, ...check.quarantinedNodes] : check.quarantinedNodes),
+        isRemoved: (node) => this.logs.isRemoved(node),
+      },
+    );
   }
 
-  /** Removes this node from the cluster permanently. @throws if no leader does so in time */
-  async leave(): Promise<void> {
-    await this.#local.departure.leave();
+  #newRemovals(): Removals {
+    const { log, roster, host, wakeup } = this.#parts;
+    return new Removals({
+      ...{ log, roster, wakeup },
+      isSilent: (node) => host.isSilent(node),
+      sync: () => host.groupOf(defaultLog)?.sync ?? [],
+      hasReplicas: (node) => this.logs.hasReplicas(node),
+    });
   }
 
-  /** Resolves when everything is synced. */
-  async close(): Promise<void> {
-    this.#nodeGroups.close();
-    this.broker.stop();
-    await this.#local.close();
+  #newDeparture(): Departure {
+    const { clock, logger } = this.#with;
+    return new Departure({
+      ...{ ...this.#parts, logs: this.logs, clock, logger },
+      requireDispensable: () => this.#requireDispensable(this.identity.nodeId),
+      leaderAddress: () => this.view.leader?.address,
+      remove: (node, signal) => this.#remove(node, signal),
+    });
+  }
+
+  #newBroker(): Broker {
+    const { identity, log, system, features, gossip, host, forwarding, wakeup } = this.#parts;
+    const { security, metrics, clock, random, logger } = this.#with;
+    return new Broker({
+      ...{ self: identity.nodeId, main: log, features, forwarding, security, wakeup, clock, random, logger },
+      logs: () => this.#namedLogs,
+      catalogReplica: () => system.opened!.member,
+      isSilent: (node) => host.isSilent(node),
+      isDown: (node) => host.isSilent(node) || (gossip.member(node) !== undefined && this.isMissing(node)),
+      isStopping: () => this.#departure.hasBegun,
+      reportUse: (ids) => system.reportUse(ids),
+      observeWait: metrics.observeWait,
+      rateOf: (kind, subject) => this.logs.quotas.rateOf(kind, subject),
+      observeThrottle: metrics.observeThrottle,
+      createsLogs: this.#configuration['auto-create'],
+    });
+  }
+
+  #newGroups(): NodeGroups {
+    const { identity, log, system, features, forwarding, wakeup, hasFullDisk } = this.#parts;
+    const { security, clock, random, logger } = this.#with;
+    const { logs, broker, batchBytesMax } = this;
+    return new NodeGroups(
+      {
+        principal: { kind: 'node', cluster: identity.clusterName, nodeId: identity.nodeId },
+        memberTimeoutMs: this.#configuration['group-member-timeout'],
+        transactionTimeoutMsMax: this.#configuration['transactions.max-timeout'],
+      },
+      {
+        ...{ log, system, logs, broker, features, forwarding, wakeup, hasFullDisk, batchBytesMax },
+        ...{ security, clock, random, logger },
+        coordinatorNode: () => {
+          const leader = system.opened?.member.leader;
+          return leader ? nodeOf(leader) : undefined;
+        },
+      },
+    );
+  }
+
+  #watchAlarms(): void {
+    const { log, system, host, clocks, check, isRunning: isUp } = this.#parts;
+    const { logs } = this;
+    const alarms = this.#alarms;
+    const main = [{ name: defaultLog }, log] as const;
+    alarms.watch(() => this.followers.alarms());
+    alarms.watch(() => throttleAlarms({ groups: host.awakeGroups, logs: () => [main, ...logs.replicas.open()], isUp }));
+    alarms.watch(() => {
+      const maybeAhead = logs.replicas.open(clocks.corrected.wallMs() + clockToleranceMs);
+      return clockAlarms(clocks, [main, ...maybeAhead]);
+    });
+    alarms.watch(() => [...this.#with.quarantine.alarms(), ...check.alarms(), ...processorAlarms(host.lateness)]);
+    alarms.watch(() => [...logs.sealer.alarms, ...logs.catchUp.alarms(), ...backgroundAlarms(logs.replicas)]);
+    alarms.watch(() => [...logs.zoneAlarms, ...logs.restoreAlarms, ...archiveAlarms(logs)]);
+    alarms.watch(() => (system.isLeader ? this.groups.transactionHealth.alarms() : []));
+  }
+
+  #clientServicesComponents(): ClientServicesComponents {
+    const { identity, log, system, features, gossip, gossipKeys, upgrade, forwarding, wakeup } = this.#parts;
+    const { version, tokens, metrics, clock, random } = this.#with;
+    const { logs, broker, followers, inSync, batchBytesMax } = this;
+    const { coordinator, deadLetters, jobs, transactions, atomicAppends } = this.#nodeGroups;
+    const { clusterId, nodeId } = identity;
+    const namedLogs = () => this.#namedLogs;
+    return {
+      ...{ broker, clusterId, features, gossip, followers, batchBytesMax, tokens, clock },
+      observeAppend: metrics.observeAppend,
+      zoneOf: (node) => this.zones.get(node),
+      syncOfNodes: async () => {
+        const behind = await inSync.recentlyBehind();
+        return (node) => !this.isMissing(node) && !behind.includes(node);
+      },
+      sizes: this.#sizes,
+      quotas: quotaHandlers({
+        self: nodeId,
+        logs: namedLogs,
+        rates: broker.rates,
+        peers: () => this.#peers,
+        forwarding,
+      }),
+      rewindRestored: (hidden) => rewindRestored(hidden, { store: system.store, clock, random }),
+      legacyClients: this.#configuration['legacy-clients'],
+      groups: {
+        ...{ self: nodeId, coordinator, deadLetters, jobs, transactions, atomicAppends, forwarding },
+        system: () => system.opened,
+        logs: () => (features.has('requests') ? logs : undefined),
+      },
+      admin: {
+        ...{ clusterId, nodeId, version, log, inSync, gossipKeys, upgrade, wakeup, clock },
+        removals: this.#removals,
+        catchUp: logs.catchUp,
+        alarms: this.#alarms,
+        disk: this.disk.forecast,
+        statusOf: (node, context) => this.statusOf(node, context),
+        system: () => system.opened,
+        logs: namedLogs,
+      },
+    };
+  }
+
+  /** The service with which operators compare and recover replicas, and the one that it asks. */
+  #replicaServices(): Pick<ClusterNode, 'replicasService' | 'inspectionService'> {
+    const { identity, system, features, forwarding, mayAnswer } = this.#parts;
+    const { clock, random, logger } = this.#with;
+    const { logs } = this;
+    const { inspector, replicasService } = recoveryServices({
+      ...{ self: identity.nodeId, forwarding, clock, random, logger, withCatalog },
+      ...{ store: system.store, catalog: logs.catalog, replicas: logs.replicas },
+      requireUpgraded: () => {
+        if (!features.has('logRecovery')) throw needsUpgrade('the comparison and recovery of replicas');
+      },
+      cursorsAhead: (ends) => cursorsAhead(ends, { store: system.store, clock }),
+      abortTransactions: (logIds) => abortBeforeRecovery(logIds, { store: system.store, clock, random }),
+      isUp: (node) => node === identity.nodeId || mayAnswer(node),
+    });
+    return {
+      replicasService: {
+        ...replicasService,
+        claimArchive: async () => ({ deletedClaims: await withCatalog(() => logs.archive!.takeOver()) }),
+      },
+      inspectionService: {
+        ...inspector,
+        checkBucket: async ({ probe }) => ({ problem: await logs.archive!.access.answer(probe) }),
+        listLedGroups: () => ({ groups: this.followers.report() }),
+        getLogSizes: ({ logIds }) => ({ sizes: this.#sizes.own(logIds) }),
+        listThrottled: () => ({ pauses: pausesOf(this.broker.rates) }),
+        // The field is a double, which may be NaN.
+        claimSpace: async ({ node, bytes, leftOutOf }) => ({
+          disk: await this.disk.answer(node, Math.max(bytes || 0, 0), leftOutOf),
+        }),
+      },
+    };
+  }
+
+  #newMembershipService(): ClusterNode['membershipService'] {
+    const { self, gossip, gossipKeys } = this.#parts;
+    const { quarantine, clock, logger } = this.#with;
+    return membershipService({
+      ...{ self, gossip: gossip.exchanges.gossip, gossipKeys, clock, logger },
+      onQuarantined: (node) => quarantine.generations.noteQuarantined(node),
+      remove: (node, signal) => this.#remove(node, signal),
+    });
+  }
+
+  /** `undefined` until all nodes know the logs besides `default`. */
+  get #namedLogs(): NodeLogs | undefined {
+    return this.features.has('system') ? this.logs : undefined;
+  }
+
+  /** The other nodes that may answer. */
+  get #peers(): string[] {
+    return this.view.nodes().filter((node) => node !== this.identity.nodeId && this.#parts.mayAnswer(node));
+  }
+
+  async #requireDispensable(node: string): Promise<void> {
+    if (!this.removed.has(node)) await this.inSync.requireDispensable(node);
+  }
+
+  async #remove(node: string, signal: AbortSignal): Promise<void> {
+    try {
+      await this.#requireDispensable(node);
+      await this.#removals.remove(node, signal);
+    } catch (error) {
+      throw withAddress(toApiError(error), (other) => this.view.addressOf(other));
+    }
   }
 }

@@ -1,8 +1,14 @@
 import { protocolNumbers } from '@commitlog/api/peer';
 import type { LogSettings } from '@commitlog/catalog';
-import { partitionedPrefixes, prefixes, type SharedLogSettings } from '@commitlog/catalog/internal';
+import {
+  type NodeLogsInit,
+  partitionedPrefixes,
+  prefixes,
+  type SharedLogSettings,
+  type SmallLogLimits,
+} from '@commitlog/catalog/internal';
 import type { Identity, ReconcilerInit, SystemGroupInit } from '@commitlog/cluster';
-import { decodeClusterState, type NodeSettings, storageIdIn } from '@commitlog/cluster/internal';
+import { decodeClusterState, type NodeParts, type NodeSettings, storageIdIn } from '@commitlog/cluster/internal';
 import { groupKeys, transactionKeys } from '@commitlog/groups/internal';
 import { memberId } from '@commitlog/raft';
 import { batchBytesMaxFor, batchBytesMaxLargest, recordBytesMaxLargest } from '@commitlog/record';
@@ -19,6 +25,18 @@ const reconcileEveryMs = 1000;
 const defaultLogIdleCheckMs = 3000;
 /** The lag of a follower from which its leader throttles appends. */
 const followerLagBytesMax = 256 * 2 ** 20;
+
+/** Limits of the logs besides `default` that no setting changes. */
+export interface LogLimits {
+  /** How often these logs apply their retention. Default: every 30 s. */
+  readonly retention?: { readonly checkMs?: number };
+  /** Replaces the default, so that a simulation reaches it. */
+  readonly pendingBytesMax?: number | undefined;
+  /** The same for moves and carriers. */
+  readonly smallLogLimits?: SmallLogLimits | undefined;
+  /** The same for the cleaning of carriers. */
+  readonly carrierSettings?: Pick<SharedLogSettings, 'carriedRangeBytes' | 'cleaning'>;
+}
 
 /** The settings of the parts that every node has. @param dir the directory of `default` */
 export function nodeSettings(configuration: Configuration, identity: Identity, dir: string): NodeSettings {
@@ -75,11 +93,38 @@ export function defaultLogSettings(
 }
 
 /** The retention of `default`, in the form of the catalog. */
-export function defaultRetention(configuration: Configuration): LogSettings['retention'] {
+function defaultRetention(configuration: Configuration): LogSettings['retention'] {
   return retentionIn(configuration, 'retention');
 }
 
-/** The settings of the other logs. The learners of `default` are permanent, and have no limit. */
+/** The settings of the catalog, and of the logs besides `default`. */
+export function nodeLogsSettings(
+  configuration: Configuration,
+  { identity, log }: Pick<NodeParts, 'identity' | 'log'>,
+  { retention = {}, pendingBytesMax, smallLogLimits, carrierSettings }: LogLimits,
+): Omit<NodeLogsInit, 'dir'> {
+  const founding = foundingState(configuration, identity);
+  return {
+    node: identity.nodeId,
+    disk: identity.storageId,
+    settings: {
+      ...sharedLogSettings(configuration, identity),
+      ...carrierSettings,
+      retention,
+      compaction: { bytesPerSecond: configuration['compaction.rate'] },
+      ...(pendingBytesMax !== undefined && { pendingBytesMax }),
+      appendBytesMax: () => batchBytesMaxUnder(log.metadata, founding),
+    },
+    smallBytesMax: configuration['small-log.max-bytes'],
+    ...smallLogLimits,
+    graceMs: configuration['voter.replace-after'],
+    zone: configuration.zone,
+    defaultRetention: defaultRetention(configuration),
+    newLogRetention: retentionIn(configuration, 'new-log-retention'),
+  };
+}
+
+/** Only these logs limit copies, because the learners of `default` are permanent. */
 export function sharedLogSettings(configuration: Configuration, identity: Identity): SharedLogSettings {
   const common = commonSettings(configuration, identity);
   return { ...common, raft: { ...common.raft, copyBytesPerSecond: configuration['move.rate'] } };

@@ -2,11 +2,10 @@ import { nodeOf } from '@commitlog/raft';
 import { type Clock, type Logger, sleep } from '@commitlog/runtime';
 import { abortedAfter, type Group, handOver, handOverMsMax, leadsOthers, lingerMs } from '../members/hand-over.js';
 import { leaveCluster } from '../members/leaving.js';
-import type { Reconciler } from '../members/reconciler.js';
 import type { NodeParts } from './node-parts.js';
 
 export interface DepartureComponents
-  extends Pick<NodeParts, 'self' | 'log' | 'system' | 'gossip' | 'dialer' | 'wakeup'> {
+  extends Pick<NodeParts, 'self' | 'log' | 'system' | 'gossip' | 'reconciler' | 'dialer' | 'wakeup'> {
   /** The address of the leader of `default`, if known. */
   readonly leaderAddress: () => string | undefined;
   /** Removes a node, while this one leads `default`. */
@@ -19,7 +18,6 @@ export interface DepartureComponents
     handOver(signal: AbortSignal): Promise<void>;
     onlyCopiesOn(node: string): Promise<readonly string[]>;
   };
-  readonly reconciler: Reconciler;
   readonly clock: Clock;
   readonly logger: Logger;
 }

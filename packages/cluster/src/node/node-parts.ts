@@ -16,8 +16,11 @@ import { blame } from '../identity/member-repair.js';
 import { decodeClusterState } from '../members/cluster-state.js';
 import type { Gossip, GossipSettings } from '../members/gossip.js';
 import type { HostNames } from '../members/gossip-address.js';
-import type { ReconcilerComponents } from '../members/reconciler.js';
-import { isDiskFull, Roster, type RosterComponents } from '../members/roster.js';
+import { GossipKeys } from '../members/gossip-keys.js';
+import { PeerConnections } from '../members/peer-connections.js';
+import { ProtocolUpgrade } from '../members/protocol-upgrade.js';
+import { Reconciler, type ReconcilerComponents } from '../members/reconciler.js';
+import { isDiskFull, isMissing, Roster, type RosterComponents } from '../members/roster.js';
 import { VoterClocks } from '../members/voter-clocks.js';
 import { Forwarding } from '../peers/forwarding.js';
 import { memberHandshake } from '../peers/handshake.js';
@@ -30,6 +33,7 @@ import type { Quarantine } from '../quarantine/quarantine.js';
 import { GrpcSystemPeers } from '../system/grpc-system-peers.js';
 import { SystemGroup, type SystemGroupInit } from '../system/system-group.js';
 import type { SystemStore } from '../system/system-store.js';
+import { ClusterView } from './cluster-view.js';
 import { grpcNetwork, type Network, type NodeTransport } from './network.js';
 import { claimSender } from './space-claims.js';
 
@@ -76,8 +80,7 @@ export interface NodeParts {
   readonly features: Features;
   readonly gossip: Gossip;
   readonly roster: Roster;
-  /** Makes a handshake with the node at this address. */
-  readonly prove: (node: string, address: string) => Promise<peerV1.Handshake>;
+  readonly view: ClusterView;
   readonly wakeup: Wakeup;
   readonly clocks: VoterClocks;
   readonly transport: NodeTransport;
@@ -88,6 +91,11 @@ export interface NodeParts {
   readonly host: RaftHost;
   readonly log: ReplicatedLog;
   readonly system: SystemGroup;
+  /** Changes the members of `default`. */
+  readonly reconciler: Reconciler;
+  readonly connections: PeerConnections;
+  readonly gossipKeys: GossipKeys;
+  readonly upgrade: ProtocolUpgrade;
   readonly housekeeper: Housekeeper;
   readonly diskBudget: DiskBudget;
   /** Whether any node has announced a full disk. */
@@ -97,6 +105,9 @@ export interface NodeParts {
   readonly outcomeOfOverdue: OutcomeOfOverdue;
   /** Whether gossip sees a node alive, or only suspects it. */
   readonly mayAnswer: (node: string) => boolean;
+  /** False for another node that is down or cut off, and not merely slow. */
+  readonly isRunning: (node: string) => boolean;
+  readonly isRemoved: (node: string) => boolean;
   /** Whether a node has announced a full disk. */
   readonly isFull: (node: string) => boolean;
 }
@@ -109,10 +120,10 @@ const entriesLost =
 /** Opens the log `default` and the store of a node. */
 export async function openParts(
   settings: NodeSettings,
-  components: NodeComponents & Pick<ReconcilerComponents, 'zones'>,
+  components: NodeComponents & Required<Pick<ReconcilerComponents, 'zones'>>,
 ): Promise<NodeParts> {
   const { identity, finalizesManually } = settings;
-  const { clock, logger, peers, metrics, directory, quarantine, network = grpcNetwork } = components;
+  const { clock, logger, peers, metrics, directory, quarantine, keyring, zones, network = grpcNetwork } = components;
   const dialer = { credentials: peers.ofAnyNode, newChannel: network.newChannel };
   let opened: ReplicatedLog | undefined;
   const agreedProtocol = (): number => decodeClusterState(opened?.metadata ?? '')?.protocol ?? 1;
@@ -126,7 +137,7 @@ export async function openParts(
   const gossip = network.newGossip(settings.gossip, identity, {
     isHeard: (other): boolean => host.isHeard(other) && !host.isSilent(other),
     ...components,
-    keyring: components.keyring?.keyring,
+    keyring: keyring?.keyring,
     credentials: peers.ofAnyNode,
     self,
     onNews,
@@ -142,9 +153,10 @@ export async function openParts(
   };
   const roster = new Roster({ self: member }, ofRoster);
   const addressOf = (node: string): string | undefined => roster.addressOf(node);
+  const isRemoved = (node: string): boolean => decodeClusterState(log.metadata)?.removed.has(node) === true;
   const check: CopyCheck = new CopyCheck(identity, {
     ...components,
-    isRemoved: (node) => decodeClusterState(log.metadata)?.removed.has(node) === true,
+    isRemoved,
     isOnlyVoter: () => `${log.member.status.configuration.configuration.voters}` === member,
     withdraw: () => {
       transport.close();
@@ -256,6 +268,20 @@ export async function openParts(
     .catch(blame('system'))
     .catch(closeAndThrow);
   store = system.store;
+  const view = new ClusterView({ log, roster, gossip: () => gossip.members() });
+  const reconciler = new Reconciler(settings.system.reconciler, {
+    ...{ group: log, log, roster, zones, clock, logger, wakeup },
+    leavesFirst: () => system.opened,
+  });
+  const gossipKeys = new GossipKeys({
+    ...{ self, keyring, peers, addressOf, logger, newChannel: dialer.newChannel },
+    nodes: () => view.nodes().filter((node) => !isRemoved(node)),
+  });
+  const upgrade = new ProtocolUpgrade({
+    ...{ self, log, directory, roster, prove, wakeup, logger },
+    nodes: () => view.nodes(),
+    gossipOf: (node) => gossip.member(node),
+  });
   return {
     identity,
     self,
@@ -272,13 +298,19 @@ export async function openParts(
     host,
     log,
     system,
+    view,
+    reconciler,
+    connections: new PeerConnections({ log, transport, wakeup }),
+    gossipKeys,
+    upgrade,
     housekeeper,
     diskBudget,
     onProblem,
     outcomeOfOverdue,
     mayAnswer,
+    isRunning: (node) => node === identity.nodeId || !isMissing(gossip.member(node), host.isHeard(node)),
+    isRemoved,
     isFull: (node) => isDiskFull(gossip.member(node)),
-    prove,
   };
 }
 

@@ -1,0 +1,66 @@
+import { ApiError, defaultLog } from '@commitlog/api';
+import { inspectionV1, protocolNumbers } from '@commitlog/api/peer';
+import { nodeOf, type RaftGroup } from '@commitlog/raft';
+import type { Clock, Logger } from '@commitlog/runtime';
+import { Followers } from '../health/followers.js';
+import { InSyncReplicas } from '../health/in-sync-replicas.js';
+import type { SyncReport } from '../health/sync-survey.js';
+import type { Group } from '../members/hand-over.js';
+import { protocolHintOf } from '../members/roster.js';
+import { ofThisNode } from '../peers/forwarding.js';
+import { systemId } from '../system/system-group.js';
+import type { NodeParts } from './node-parts.js';
+
+/** The logs besides `default`. */
+interface OtherLogs {
+  readonly replicas: { groups(): Iterable<readonly [log: unknown, group: Group]> };
+  unconfirmedOn(node: string, report: SyncReport): Promise<ReadonlySet<string>>;
+}
+
+/** Connects this node's report on its followers, and the survey of the reports of all nodes. */
+export function syncReports(
+  parts: NodeParts,
+  logs: OtherLogs,
+  { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
+): { readonly followers: Followers; readonly inSync: InSyncReplicas } {
+  const { self, host, view, features, gossip, isRunning: isUp, isRemoved } = parts;
+  const followers = new Followers({ groups: () => groupsInUse(parts, logs), host, isUp, isRemoved, clock, logger });
+  const inSync = new InSyncReplicas({
+    nodes: () => view.nodes().filter(isUp),
+    // During an upgrade, the nodes that have the new release already ask each other.
+    canReport: (node) =>
+      features.has('syncReports') || protocolHintOf(gossip.member(node)) >= protocolNumbers.syncReports,
+    ask: async (node, timeoutMs) => (node === self.nodeId ? followers.report() : groupsLedBy(node, timeoutMs, parts)),
+    unconfirmedOn: async (node, report) =>
+      new Set([...(await logs.unconfirmedOn(node, report)), ...(awaitsSystem(node, report, parts) ? [systemId] : [])]),
+    clock,
+  });
+  return { followers, inSync };
+}
+
+/** The host also has those of deleted logs, and of moves that are not complete. */
+function groupsInUse({ host }: NodeParts, { replicas }: OtherLogs): readonly RaftGroup[] {
+  const named = Array.from(replicas.groups(), ([, { member }]) => member.id);
+  return [defaultLog, systemId, ...named].flatMap((id) => host.groupOf(id) ?? []);
+}
+
+async function groupsLedBy(
+  node: string,
+  timeoutMs: number,
+  { host, forwarding }: NodeParts,
+): Promise<readonly inspectionV1.LedGroup[]> {
+  if (host.unreachable.includes(node)) throw new ApiError('UNAVAILABLE', `there is no connection to "${node}"`);
+  const { channel, release } = forwarding.open(node, ofThisNode);
+  const client = channel.client(inspectionV1.InspectionServiceDefinition);
+  return (await client.listLedGroups({}, { timeoutMs }).finally(release)).groups;
+}
+
+/**
+ * Whether a node votes in `system`, and its leader has not reported. `default` needs no report,
+ * because its leader checks the quorum when it removes the node.
+ */
+function awaitsSystem(node: string, report: SyncReport, { host }: NodeParts): boolean {
+  const voters = host.groupOf(systemId)?.status.configuration.configuration.voters ?? [];
+  const isExpected = report.unchecked.length === 0 && voters.some((voter) => nodeOf(voter) === node);
+  return isExpected && report.of(systemId) === undefined;
+}
