@@ -4,7 +4,7 @@ import type { LimitUse } from '@commitlog/cluster/internal';
 import { type Alarm, abortedAfter, CompleteMark, decodeClusterState, type Group } from '@commitlog/cluster/internal';
 import { type MemberId, membersOf, nodeOf, storageOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
-import type { Clock, Logger, Timer } from '@commitlog/runtime';
+import type { Clock, Timer } from '@commitlog/runtime';
 import type { ClusterArchive } from '../archive/cluster-archive.js';
 import { SystemCatalog } from '../catalog.js';
 import { LogCount } from '../logs/log-count.js';
@@ -30,7 +30,6 @@ import { QuotaRules } from '../quotas/quota-rules.js';
 import { keys } from '../records/catalog-records.js';
 import type { Catalog, CatalogEntry, LogSettings } from '../records/catalog-types.js';
 import { JoinedStore } from '../records/joined-store.js';
-import type { PendingSeal } from '../records/pending-seals.js';
 import { AwaitedGroups } from './awaited-groups.js';
 import { CatchUp } from './catch-up.js';
 import { GenerationEnds } from './generation-ends.js';
@@ -88,8 +87,6 @@ export class NodeLogs {
   /** @deprecated Use `catalog`. */
   readonly streams: StreamCatalog;
   readonly replicas: Replicas;
-  /** @internal */
-  readonly limitUses: () => LimitUse[];
   readonly changes: LogChanges;
   /** Takes the seals that other nodes send. */
   readonly seals: SealDelivery;
@@ -102,168 +99,60 @@ export class NodeLogs {
   readonly catchUp: CatchUp;
   /** @internal */
   readonly archive: ClusterArchive | undefined;
-  readonly #nodes: () => Nodes;
+  readonly #init: NodeLogsInit;
+  readonly #with: NodeLogsComponents;
+  readonly #store: SystemStore;
+  readonly #states: NodeStates;
   readonly #count: LogCount;
   readonly #logQuotas: LogQuotas;
+  readonly #catalog: SystemCatalog;
   readonly #placer: Placer;
   readonly #sweeper: TaskSweeper;
   readonly #loads: LogLoads;
   readonly #generationEnds: GenerationEnds;
-  readonly #logger: Logger;
-  readonly #clock: Clock;
-  readonly #isRemoved: () => boolean;
-  readonly #hasLeader: () => boolean;
-  readonly #hasCatalog: () => boolean;
-  readonly #announceDisk: () => void;
-  /** The ids of the replicas of `default` that vote. */
-  readonly #voting: () => readonly string[];
-  readonly #node: string;
-  readonly #zone: string | undefined;
-  readonly #store: SystemStore;
-  readonly #system: NodeLogsComponents['system'];
   #isCatchingUp = true;
   #isRefreshing = false;
   #checksWithoutLeader = 0;
   #timer: Timer | undefined;
   readonly #closed = new AbortController();
 
-  constructor(
-    { graceMs, defaultRetention, newLogRetention, zone, ...init }: NodeLogsInit,
-    components: NodeLogsComponents,
-  ) {
-    const { log, system, isUp, isFull, clock, random, logger } = components;
+  constructor(init: NodeLogsInit, components: NodeLogsComponents) {
+    const { system, features, sendSeal, clock, catalogClock = clock, random, logger } = components;
     // Applications create many logs at once.
     const store = new JoinedStore(system.store, { clock });
-    const removed = (): ReadonlySet<string> => decodeClusterState(log.metadata)?.removed ?? new Set();
-    this.archive = components.archive;
+    const mark = new CompleteMark(init.dir.slice(0, init.dir.lastIndexOf('/')), components);
+    const isLeader = (): boolean => system.isLeader;
+    this.#init = init;
+    this.#with = components;
     this.#store = store;
-    this.#logger = logger;
-    this.#clock = clock;
-    this.#node = init.node;
-    this.#zone = zone;
-    this.#isRemoved = () => removed().has(init.node);
-    this.#hasLeader = () => log.member.leader !== null;
-    this.#system = system;
-    this.#hasCatalog = () => system.opened !== undefined;
-    // The catalog needs more free space than a log.
-    this.#announceDisk = () => components.announceDisk(log.member.status.isStorageRefusing || system.isFullFollower);
-    this.#voting = () => log.member.status.configuration.configuration.voters.map(storageOf);
-    const states = new NodeStates(
-      { graceMs },
-      {
-        ...{ isUp, isFull, clock, random },
-        // A copy of `default` in progress passes through removals that were undone long ago.
-        removed: () => {
-          if (membersIn(log).includes(log.member.self) || system.opened === undefined) return removed();
-          const present = membersIn(system.opened).map(nodeOf);
-          return new Set([...removed()].filter((node) => !present.includes(node)));
-        },
-        draining: () => this.nodeRecords.draining,
-        // A node that still copies a long `default` knows only the first members of that group.
-        members: () => [log, system.opened ?? log].flatMap(membersIn).map(nodeOf),
-      },
-    );
-    const nodes = () => states.current();
-    this.#nodes = nodes;
-    const zones = () => this.nodeRecords.zones;
-    const defaultEntry = () => entryOfDefault(log, defaultRetention);
-    const { features, sendSeal } = components;
-    const isSharing = (): boolean => (init.smallBytesMax ?? 0) > 0 && features.has('sharedGroups');
-    const { catalogClock = clock, latestMs, isClockTrusted } = components;
-    const isSealing = (): boolean => features.has('seals');
+    this.archive = components.archive;
+    this.nodeRecords = new NodeRecords({ store });
+    this.#states = this.#newStates();
     this.seals = new SealDelivery({ sendSeal, groupOf: (id) => this.replicas.groupOf(id) });
     this.sealer = new Sealer({
-      ...{ self: init.node, store, delivery: this.seals, sendSeal, clock, logger },
-      nodes: () => nodes().keys(),
-      isLeader: () => system.isLeader,
+      ...{ self: init.node, store, delivery: this.seals, sendSeal, isLeader, clock, logger },
+      nodes: () => this.#nodes().keys(),
     });
-    const completeSeal = (seal: PendingSeal) => this.sealer.complete(seal);
     this.quotas = new QuotaRules({ store, hasQuotas: () => features.has('quotas') });
     this.#logQuotas = new LogQuotas({}, { store, rules: this.quotas, clock, random });
-    const hasMoreLogs = (): boolean => features.has('moreLogs');
-    this.#count = new LogCount({}, { store, clock: catalogClock, quotas: this.#logQuotas, hasMoreLogs });
-    const catalog = new SystemCatalog({
-      count: this.#count,
-      ...{ store, random, nodes, zones, defaultEntry, isSharing, isSealing, completeSeal },
-      ...{ clock: catalogClock, latestMs, isClockTrusted },
-      newLogRetention,
-      isPartitioning: () => features.has('partitionedLogs'),
-      hasHyphenParts: () => features.has('hyphenParts'),
-      hasGrowth: () => features.has('growth'),
-      // Any backup may contain blanks.
-      hasRestores: () => features.has('logRestore') && features.has('transactions'),
-      hasRestoredLetters: () => features.has('restoredLetters'),
-      hasDeletionReserves: () => features.has('deletionReserves'),
-      isFull() {
-        const member = system.opened?.member;
-        if (!member?.leader) return false;
-        return member.status.isStorageRefusing || isFull(nodeOf(member.leader));
-      },
-      hasTopics: () => features.has('kafka'),
-      hasLaterCompaction: () => features.has('laterCompaction'),
-      hasArchives: () => features.has('archive'),
-      requireBucket: async () => {
-        const members = [...nodes()].flatMap(([node, state]) => (state === 'removed' ? [] : node));
-        await this.archive?.access.require(members.filter(isUp));
-      },
-    });
-    this.catalog = catalog;
-    this.limitUses = () => catalog.limitUses();
-    // oxlint-disable-next-line typescript/no-deprecated -- released programs read it
-    this.streams = streamCatalogOf(init.node, catalog);
-    this.#sweeper = new TaskSweeper({
-      partitioned: catalog.partitioned,
-      isLeader: () => system.isLeader,
-      clock,
-      logger,
-    });
-    this.nodeRecords = new NodeRecords({ store });
-    this.changes = new LogChanges({ clock });
-    const mark = new CompleteMark(init.dir.slice(0, init.dir.lastIndexOf('/')), components);
-    this.#generationEnds = new GenerationEnds({
-      ...{ store, clock, logger },
-      leaderOf: (partition) => this.replicas.leaderOf(partition),
-      isLeader: () => system.isLeader,
-    });
-    this.replicas = new Replicas(init, {
-      ...{ ...components, store, catalog, nodes, changes: this.changes },
-      defaultLog: { id: defaultId, log },
-      canExpireProducers: () => features.has('producerExpiry'),
-      beforeLoss: () => mark.clear(),
-      onLog: (changed) => {
-        this.#generationEnds.note(changed);
-        this.archive?.use.note(changed);
-      },
-    });
-    this.catchUp = new CatchUp({
-      ...{ log, mark, clock, logger },
-      awaited: new AwaitedGroups(init.node, {
-        store,
-        nodes,
-        clock,
-        replicas: this.replicas,
-        isComplete: () => mark.isSet(),
-        directories: () => components.files.list(init.dir),
-      }),
-      confirmCatalog: (signal) => this.#confirmCatalog(signal),
-      hasCatalog: () => features.has('system'),
-      system: () => system.opened,
-      isGone: (node) => nodes().get(node) === 'gone',
-    });
-    this.#loads = new LogLoads({ store, clock, logger, replicas: () => this.replicas.groups() });
-    this.#placer = new Placer(
-      { everyMs: placeEveryMs, keepDeletedMs: dayMs, balanceAfterMs },
-      {
-        ...{ store, catalog, nodes, zones, clock: catalogClock, latestMs, isClockTrusted, random, logger },
-        uses: system.uses,
-        clusterVoters: () => ({ system: votingNodesIn(system.opened), default: votingNodesIn(log) }),
-        isFull: () => system.opened?.member.status.isStorageRefusing === true,
-        isSealing,
-        goneAmong: (absent) => states.goneAmong(absent),
-        isLeader: () => system.isLeader,
-        isUpgraded: () => features.has('joiningReplicas'),
-      },
+    this.#count = new LogCount(
+      {},
+      { store, clock: catalogClock, quotas: this.#logQuotas, hasMoreLogs: () => features.has('moreLogs') },
     );
+    this.#catalog = this.#newCatalog();
+    this.catalog = this.#catalog;
+    // oxlint-disable-next-line typescript/no-deprecated -- released programs read it
+    this.streams = streamCatalogOf(init.node, this.#catalog);
+    this.#sweeper = new TaskSweeper({ partitioned: this.#catalog.partitioned, isLeader, clock, logger });
+    this.changes = new LogChanges({ clock });
+    this.#generationEnds = new GenerationEnds({
+      ...{ store, isLeader, clock, logger },
+      leaderOf: (partition) => this.replicas.leaderOf(partition),
+    });
+    this.replicas = this.#newReplicas(mark);
+    this.catchUp = this.#newCatchUp(mark);
+    this.#loads = new LogLoads({ store, clock, logger, replicas: () => this.replicas.groups() });
+    this.#placer = this.#newPlacer();
   }
 
   /** Whether this node's copy of the catalog may lack changes from before its start. */
@@ -273,12 +162,12 @@ export class NodeLogs {
 
   /** Whether that copy gets no changes, because the disk is full. */
   get isFullFollower(): boolean {
-    return this.#system.isFullFollower;
+    return this.#with.system.isFullFollower;
   }
 
   /** Whether this node knows a leader of the catalog. */
   get hasCatalogLeader(): boolean {
-    return Boolean(this.#system.opened?.member.leader);
+    return Boolean(this.#with.system.opened?.member.leader);
   }
 
   start(): void {
@@ -299,7 +188,7 @@ export class NodeLogs {
    */
   async health(sync?: SyncReport): Promise<LogsHealth & { readonly isOutdated: boolean }> {
     const confirm = (): Promise<boolean> =>
-      this.#confirmCatalog(abortedAfter(this.#clock, confirmMs)).then(
+      this.#confirmCatalog(abortedAfter(this.#with.clock, confirmMs)).then(
         () => true,
         () => false,
       );
@@ -330,6 +219,11 @@ export class NodeLogs {
     return this.#placer.restoreAlarms;
   }
 
+  /** @internal */
+  limitUses(): LimitUse[] {
+    return this.#catalog.limitUses();
+  }
+
   /** The number of logs that count towards the quota for a pattern. @internal */
   async logsMatching(pattern: string): Promise<number> {
     await this.#count.load();
@@ -345,7 +239,8 @@ export class NodeLogs {
   riskOf(entry: CatalogEntry, sync?: SyncReport): LogRisk | undefined {
     const { log, replicas } = entry;
     // Every node stores `default`, but only some vote.
-    const voting = log.id === defaultId ? replicas.filter(({ id }) => this.#voting().includes(id)) : replicas;
+    const { voters } = this.#with.log.member.status.configuration.configuration;
+    const voting = log.id === defaultId ? replicas.filter(({ id }) => voters.map(storageOf).includes(id)) : replicas;
     return riskOf({ ...entry, replicas: voting }, this.#nodes(), sync);
   }
 
@@ -356,7 +251,7 @@ export class NodeLogs {
 
   /** Whether a node has replicas, as this node sees it. False without a copy of the catalog. */
   async hasReplicas(node: string): Promise<boolean> {
-    if (!this.#hasCatalog()) return false;
+    if (this.#with.system.opened === undefined) return false;
     for await (const { replicas } of this.catalog.entries()) {
       if (replicas.some((replica) => replica.node === node)) return true;
     }
@@ -366,7 +261,7 @@ export class NodeLogs {
   /** The groups in which a node votes, and whose leaders have not reported. */
   async unconfirmedOn(node: string, sync: SyncReport): Promise<ReadonlySet<string>> {
     const groups = new Set<string>();
-    if (!this.#hasCatalog()) return groups;
+    if (this.#with.system.opened === undefined) return groups;
     const nodes = this.#nodes();
     for await (const entry of this.catalog.entries()) {
       const isVoter = entry.replicas.some((replica) => replica.node === node && isVoting(replica));
@@ -403,10 +298,123 @@ export class NodeLogs {
     await this.replicas.close();
   }
 
+  #newStates(): NodeStates {
+    const { log, system, isUp, isFull, clock, random } = this.#with;
+    return new NodeStates(this.#init, {
+      ...{ isUp, isFull, clock, random },
+      // A copy of `default` in progress passes through removals that were undone long ago.
+      removed: () => {
+        if (membersIn(log).includes(log.member.self) || system.opened === undefined) return removedIn(log);
+        const present = membersIn(system.opened).map(nodeOf);
+        return new Set([...removedIn(log)].filter((node) => !present.includes(node)));
+      },
+      draining: () => this.nodeRecords.draining,
+      // A node that still copies a long `default` knows only the first members of that group.
+      members: () => [log, system.opened ?? log].flatMap(membersIn).map(nodeOf),
+    });
+  }
+
+  #newCatalog(): SystemCatalog {
+    const { smallBytesMax = 0, defaultRetention, newLogRetention } = this.#init;
+    const { log, system, features, isUp, isFull } = this.#with;
+    return new SystemCatalog({
+      ...this.#commonComponents(),
+      count: this.#count,
+      newLogRetention,
+      defaultEntry: () => entryOfDefault(log, defaultRetention),
+      completeSeal: (seal) => this.sealer.complete(seal),
+      isSharing: () => smallBytesMax > 0 && features.has('sharedGroups'),
+      isPartitioning: () => features.has('partitionedLogs'),
+      hasHyphenParts: () => features.has('hyphenParts'),
+      hasGrowth: () => features.has('growth'),
+      // Any backup may contain blanks.
+      hasRestores: () => features.has('logRestore') && features.has('transactions'),
+      hasRestoredLetters: () => features.has('restoredLetters'),
+      hasDeletionReserves: () => features.has('deletionReserves'),
+      isFull() {
+        const member = system.opened?.member;
+        if (!member?.leader) return false;
+        return member.status.isStorageRefusing || isFull(nodeOf(member.leader));
+      },
+      hasTopics: () => features.has('kafka'),
+      hasLaterCompaction: () => features.has('laterCompaction'),
+      hasArchives: () => features.has('archive'),
+      requireBucket: async () => {
+        const members = [...this.#nodes()].flatMap(([node, state]) => (state === 'removed' ? [] : node));
+        await this.archive?.access.require(members.filter(isUp));
+      },
+    });
+  }
+
+  #newPlacer(): Placer {
+    const { log, system, features, logger } = this.#with;
+    return new Placer(
+      { everyMs: placeEveryMs, keepDeletedMs: dayMs, balanceAfterMs },
+      {
+        ...{ ...this.#commonComponents(), catalog: this.#catalog, uses: system.uses, logger },
+        clusterVoters: () => ({ system: votingNodesIn(system.opened), default: votingNodesIn(log) }),
+        isFull: () => system.opened?.member.status.isStorageRefusing === true,
+        goneAmong: (absent) => this.#states.goneAmong(absent),
+        isLeader: () => system.isLeader,
+        isUpgraded: () => features.has('joiningReplicas'),
+      },
+    );
+  }
+
+  /** The catalog and the placer both place and delete logs, and must agree on nodes and time. */
+  #commonComponents() {
+    const { features, clock, catalogClock = clock, latestMs, isClockTrusted, random } = this.#with;
+    return {
+      ...{ store: this.#store, clock: catalogClock, latestMs, isClockTrusted, random },
+      nodes: () => this.#nodes(),
+      zones: () => this.nodeRecords.zones,
+      isSealing: () => features.has('seals'),
+    };
+  }
+
+  #newReplicas(mark: CompleteMark): Replicas {
+    const { log, features } = this.#with;
+    return new Replicas(this.#init, {
+      ...{ ...this.#with, store: this.#store, catalog: this.#catalog, changes: this.changes },
+      nodes: () => this.#nodes(),
+      defaultLog: { id: defaultId, log },
+      canExpireProducers: () => features.has('producerExpiry'),
+      beforeLoss: () => mark.clear(),
+      onLog: (changed) => {
+        this.#generationEnds.note(changed);
+        this.archive?.use.note(changed);
+      },
+    });
+  }
+
+  #newCatchUp(mark: CompleteMark): CatchUp {
+    const { node: self, dir } = this.#init;
+    const { log, system, features, files, clock, logger } = this.#with;
+    return new CatchUp({
+      ...{ log, mark, clock, logger },
+      awaited: new AwaitedGroups(self, {
+        ...{ store: this.#store, replicas: this.replicas, clock },
+        nodes: () => this.#nodes(),
+        isComplete: () => mark.isSet(),
+        directories: () => files.list(dir),
+      }),
+      confirmCatalog: (signal) => this.#confirmCatalog(signal),
+      hasCatalog: () => features.has('system'),
+      system: () => system.opened,
+      isGone: (node) => this.#nodes().get(node) === 'gone',
+    });
+  }
+
+  #nodes(): Nodes {
+    return this.#states.current();
+  }
+
   /** Updates what this node knows about the others, and checks whether it was removed itself. */
   #checkRegularly(): void {
-    this.#timer = this.#clock.after(checkEveryMs, () => {
-      this.#announceDisk();
+    const { log, announceDisk, clock } = this.#with;
+    this.#timer = clock.after(checkEveryMs, () => {
+      // The catalog needs more free space than a log.
+      announceDisk(log.member.status.isStorageRefusing || this.isFullFollower);
       this.#refresh();
       if (this.isFullFollower) {
         void this.replicas.pollLeader();
@@ -429,6 +437,7 @@ export class NodeLogs {
   #refresh(): void {
     if (this.#isRefreshing) return;
     this.#isRefreshing = true;
+    const { node, zone } = this.#init;
     const refresh = async (): Promise<void> => {
       await this.nodeRecords.refresh();
       await this.quotas.refresh();
@@ -436,12 +445,12 @@ export class NodeLogs {
       if (this.quotas.ofLogs.length > 0) await this.#count.load();
       if (this.#isCatchingUp) await this.#confirmCatalog(this.#closed.signal);
       this.#isCatchingUp = false;
-      if (this.nodeRecords.zones.get(this.#node) === this.#zone) return;
-      await this.nodeRecords.setZone(this.#node, this.#zone, this.#closed.signal);
+      if (this.nodeRecords.zones.get(node) === zone) return;
+      await this.nodeRecords.setZone(node, zone, this.#closed.signal);
     };
     void refresh()
       // This node has no copy of the catalog yet, or the catalog has no leader.
-      .catch((error: unknown) => this.#logger.debug({ error }, 'could not refresh the records of the nodes'))
+      .catch((error: unknown) => this.#with.logger.debug({ error }, 'could not refresh the records of the nodes'))
       .finally(() => {
         this.#isRefreshing = false;
       });
@@ -453,19 +462,24 @@ export class NodeLogs {
    * rarely.
    */
   #mustHandOver(): boolean {
-    if (this.#isRemoved()) return true;
-    this.#checksWithoutLeader = this.#hasLeader() ? 0 : this.#checksWithoutLeader + 1;
+    const { log } = this.#with;
+    if (removedIn(log).has(this.#init.node)) return true;
+    this.#checksWithoutLeader = log.member.leader === null ? this.#checksWithoutLeader + 1 : 0;
     return this.#checksWithoutLeader % leaderless.every === leaderless.first;
   }
 
   async #handOver(signal?: AbortSignal): Promise<void> {
     await this.replicas.handOver(signal).catch((error: unknown) => {
-      this.#logger.info({ error }, 'could not transfer the leadership of all logs');
+      this.#with.logger.info({ error }, 'could not transfer the leadership of all logs');
     });
   }
 }
 
 const defaultId = 'default';
+
+function removedIn({ metadata }: ReplicatedLog): ReadonlySet<string> {
+  return decodeClusterState(metadata)?.removed ?? new Set();
+}
 
 function membersIn({ member }: Group): readonly MemberId[] {
   return [...membersOf(member.status.configuration.configuration)];
