@@ -27,7 +27,7 @@ import type { KafkaSockets } from './kafka/sockets.js';
 import { DiskSpaceWatch } from './observability/disk-space.js';
 import { DiskSpeedWatch } from './observability/disk-speed.js';
 import { type EndpointAnswer, type EndpointRequest, Endpoints } from './observability/endpoints.js';
-import { LimitWatch } from './observability/limit-watch.js';
+import { limitWatch } from './observability/limit-watch.js';
 import { Metrics } from './observability/metrics.js';
 import { TraceStreams } from './observability/trace-streams.js';
 import { listStoredLogs } from './offline/stored-ends.js';
@@ -265,10 +265,7 @@ export class Agent {
     await this.#node.start({ port: this.#port, address: this.address, externalAddress: this.externalAddress });
     this.#abort.signal.throwIfAborted();
     await this.#serveStreams(this.#node, metrics);
-    this.#watchExpiry(this.#node);
-    this.#watchSyncs(this.#node, metrics);
-    this.#watchSpace(this.#node);
-    this.#watchLimits(this.#node);
+    this.#watchAlarms(this.#node, metrics);
     this.#kafka = newKafkaListener?.(this.#node, metrics);
     this.#closing.add("the listener for Kafka's clients", () => this.#kafka?.stop());
     await this.#kafka?.start();
@@ -291,41 +288,24 @@ export class Agent {
     this.#closing.add('the gossip keyring', unwatch);
   }
 
-  #watchExpiry(node: ClusterNode): void {
-    const { clock, logger } = this.#with;
+  /** Adds the alarms about what surrounds the node: its certificates, disk and listeners. */
+  #watchAlarms(node: ClusterNode, metrics: Metrics): void {
+    const { files, clock, logger } = this.#with;
     const validities = () => ({ ...this.#security!.tls?.validities, http: this.#http?.validity });
-    const expiry = new ExpiryWatch({ validities, clock, logger });
-    node.watchAlarms(() => expiry.alarms());
-    expiry.start();
-    this.#closing.add('the watch of certificates', () => expiry.stop());
-  }
-
-  #watchSyncs(node: ClusterNode, metrics: Metrics): void {
-    const speed = new DiskSpeedWatch(this.#with);
-    node.watchAlarms(() => speed.alarms());
-    const unwatch = this.#with.files.watchSyncs?.((timing) => {
+    const expiry = new ExpiryWatch({ validities, clock });
+    const speed = new DiskSpeedWatch({ clock });
+    const space = new DiskSpaceWatch({ replicas: () => node.storedReplicas(), clock });
+    const limits = limitWatch(() => [...node.limitUses(), ...this.#listeners.limitUses()]);
+    for (const watch of [expiry, speed, space, limits]) node.watchAlarms(watch);
+    const unwatchSyncs = files.watchSyncs?.((timing) => {
       metrics.observeSync(timing);
       speed.observe(timing);
     });
-    this.#closing.add('the watch of syncs', () => unwatch?.());
-  }
-
-  #watchSpace(node: ClusterNode): void {
-    const { clock, logger } = this.#with;
-    const space = new DiskSpaceWatch({ replicas: () => node.storedReplicas(), clock, logger });
-    node.watchAlarms(() => space.alarms());
-    const unwatch = node.disk.forecast.watchOutlook((outlook) => {
+    this.#closing.add('the watch of syncs', () => unwatchSyncs?.());
+    const unwatchSpace = node.disk.forecast.watchOutlook((outlook) => {
       space.observe(outlook).catch((error: unknown) => logger.error({ error }, 'cannot find the largest logs'));
     });
-    this.#closing.add('the watch of disk space', unwatch);
-  }
-
-  #watchLimits(node: ClusterNode): void {
-    const { clock, logger } = this.#with;
-    const limits = new LimitWatch({ uses: () => [...node.limitUses(), ...this.#listeners.limitUses()], clock, logger });
-    node.watchAlarms(() => limits.alarms());
-    limits.start();
-    this.#closing.add('the watch of limits', () => limits.stop());
+    this.#closing.add('the watch of disk space', unwatchSpace);
   }
 
   #newMetrics({ nodeId, tls, audit }: NodeSecurity): Metrics {

@@ -5,7 +5,7 @@
  */
 
 export { addressText, isIp, parseAddress } from './address.js';
-export { type Alarm, Alarms, type LimitUse } from './alarms.js';
+export { type Alarm, type AlarmLogging, Alarms, type AlarmWatch, type LimitUse } from './alarms.js';
 export { isCutOff } from './health/cut-off.js';
 export type { Followers } from './health/followers.js';
 export type { InSyncReplicas } from './health/in-sync-replicas.js';

@@ -31,6 +31,7 @@ import type { Forwarding, Gossip, Identity, NodeAddresses, SystemGroup } from '@
 import {
   type Alarm,
   Alarms,
+  type AlarmWatch,
   type ClusterView,
   clockAlarms,
   clockToleranceMs,
@@ -139,7 +140,7 @@ export class ClusterNode implements ClientServices {
   readonly #departure: Departure;
   readonly #nodeGroups: NodeGroups;
   readonly #sizes: LogSizes;
-  readonly #alarms = new Alarms();
+  readonly #alarms: Alarms;
 
   /** @internal Opens this node's log. The node takes part in the cluster after `start`. */
   static async open(configuration: Configuration, components: ClusterNodeComponents): Promise<ClusterNode> {
@@ -168,7 +169,7 @@ export class ClusterNode implements ClientServices {
     this.batchBytesMax = () => batchBytesMaxUnder(log.metadata, founding);
 
     this.logs = this.#newLogs();
-    const { followers, inSync } = syncReports(parts, this.logs, components);
+    const { followers, inSync } = syncReports(parts, this.logs, clock);
     this.followers = followers;
     this.inSync = inSync;
     this.#removals = this.#newRemovals();
@@ -176,7 +177,7 @@ export class ClusterNode implements ClientServices {
     this.broker = this.#newBroker();
     this.#nodeGroups = this.#newGroups();
     this.groups = this.#nodeGroups.coordinator;
-    this.#watchAlarms();
+    this.#alarms = this.#newAlarms();
 
     // The services for clients.
     this.#sizes = new LogSizes({ replicas: this.logs.replicas, peers: () => this.#peers, forwarding });
@@ -218,7 +219,7 @@ export class ClusterNode implements ClientServices {
     this.logs.start();
     clocks.start();
     upgrade.start();
-    this.followers.start();
+    this.#alarms.start();
   }
 
   /**
@@ -243,7 +244,7 @@ export class ClusterNode implements ClientServices {
     connections.stop();
     clocks.stop();
     upgrade.stop();
-    this.followers.stop();
+    this.#alarms.stop();
     this.#parts.forwarding.close();
     await this.#parts.check.close();
     await gossip.stop();
@@ -255,8 +256,8 @@ export class ClusterNode implements ClientServices {
   }
 
   /** @internal */
-  watchAlarms(source: () => Iterable<Alarm>): void {
-    this.#alarms.watch(source);
+  watchAlarms(watch: AlarmWatch): void {
+    this.#alarms.watch(watch);
   }
 
   /** @internal */
@@ -507,21 +508,22 @@ export class ClusterNode implements ClientServices {
     );
   }
 
-  #watchAlarms(): void {
+  #newAlarms(): Alarms {
     const { log, system, host, clocks, check, isRunning: isUp } = this.#parts;
     const { logs } = this;
-    const alarms = this.#alarms;
+    const alarms = new Alarms(this.#with);
     const main = [{ name: defaultLog }, log] as const;
-    alarms.watch(() => this.followers.alarms());
-    alarms.watch(() => throttleAlarms({ groups: host.awakeGroups, logs: () => [main, ...logs.replicas.open()], isUp }));
-    alarms.watch(() => {
+    alarms.watch(this.followers);
+    alarms.add(() => throttleAlarms({ groups: host.awakeGroups, logs: () => [main, ...logs.replicas.open()], isUp }));
+    alarms.add(() => {
       const maybeAhead = logs.replicas.open(clocks.corrected.wallMs() + clockToleranceMs);
       return clockAlarms(clocks, [main, ...maybeAhead]);
     });
-    alarms.watch(() => [...this.#with.quarantine.alarms(), ...check.alarms(), ...processorAlarms(host.lateness)]);
-    alarms.watch(() => [...logs.sealer.alarms, ...logs.catchUp.alarms(), ...backgroundAlarms(logs.replicas)]);
-    alarms.watch(() => [...logs.zoneAlarms, ...logs.restoreAlarms, ...archiveAlarms(logs)]);
-    alarms.watch(() => (system.isLeader ? this.groups.transactionHealth.alarms() : []));
+    alarms.add(() => [...this.#with.quarantine.alarms(), ...check.alarms(), ...processorAlarms(host.lateness)]);
+    alarms.add(() => [...logs.sealer.alarms, ...logs.catchUp.alarms(), ...backgroundAlarms(logs.replicas)]);
+    alarms.add(() => [...logs.zoneAlarms, ...logs.restoreAlarms, ...archiveAlarms(logs)]);
+    alarms.add(() => (system.isLeader ? this.groups.transactionHealth.alarms() : []));
+    return alarms;
   }
 
   #clientServicesComponents(): ClientServicesComponents {

@@ -66,7 +66,7 @@ export function ownStatus(components: StatusComponents): adminV1.DecodedGetClust
     checksReplication: true,
     isCatchingUp: !catchUp.isDone,
     unavailableReplicas: logs()?.replicas.unavailable ?? 0,
-    alarms: alarms.current.map((alarm) => ({ isWarning: false, ...alarm })),
+    alarms: alarms.current.map(({ kind, message, isWarning = false }) => ({ kind, message, isWarning })),
   };
 }
 

@@ -1,8 +1,8 @@
 import type { CatalogLog } from '@commitlog/broker';
 import { partitionedNameOf } from '@commitlog/broker/internal';
-import type { Alarm } from '@commitlog/cluster/internal';
+import type { Alarm, AlarmLogging, AlarmWatch } from '@commitlog/cluster/internal';
 import type { DiskOutlook, ServedLog } from '@commitlog/replicated-log';
-import { type Clock, type Logger, quantityText, type Units, visitInTurns } from '@commitlog/runtime';
+import { type Clock, quantityText, type Units, visitInTurns } from '@commitlog/runtime';
 import type { Registry } from 'prom-client';
 import { ScrapedMetrics } from './scraped-metrics.js';
 
@@ -15,7 +15,6 @@ export type StoredReplica = readonly [
 export interface DiskSpaceComponents {
   readonly replicas: () => Iterable<StoredReplica>;
   readonly clock: Clock;
-  readonly logger: Logger;
 }
 
 const minuteMs = 60_000;
@@ -33,22 +32,23 @@ const rules: readonly ((outlook: DiskOutlook) => boolean)[] = [
 const namedMax = 3;
 /** Minimum time between two counts of all logs, of which a node may have 50,000. */
 const countEveryMs = 10_000;
-/** The log reports the end after this time, so that a disk near a limit does not flood it. */
-const calmMs = 10 * minuteMs;
 /** The units of `log list`. */
 const sizeUnits: Units = { base: 'B', named: { kB: 1e3, MB: 1e6, GB: 1e9, TB: 1e12 }, spellings: {} };
-const kind = 'low-disk-space';
 
-/** Warns before the disk is full: as an alarm, and in the log when that begins and ends. */
-export class DiskSpaceWatch {
+/** Warns before the disk is full. */
+export class DiskSpaceWatch implements AlarmWatch {
+  readonly logging: AlarmLogging = {
+    headline: 'this node is running out of disk space',
+    ended: 'this node has enough disk space again',
+    // A disk near a limit must not flood the log.
+    calmMs: 10 * minuteMs,
+  };
   readonly #with: DiskSpaceComponents;
   /** The last measurement, if the disk is running out of space. */
   #low: DiskOutlook | undefined;
-  #lowAtMs = Number.NEGATIVE_INFINITY;
   /** The sentence about the largest logs; `undefined` until they are counted. */
   #aboutLogs: string | undefined;
   #nextCountMs = Number.NEGATIVE_INFINITY;
-  #hasWarned = false;
 
   constructor(components: DiskSpaceComponents) {
     this.#with = components;
@@ -56,29 +56,18 @@ export class DiskSpaceWatch {
 
   /** Call this with each measurement. The status never waits for it. */
   async observe(outlook: DiskOutlook): Promise<void> {
-    const { replicas, clock, logger } = this.#with;
+    const { replicas, clock } = this.#with;
     const nowMs = clock.monotonicMs();
     this.#low = isRunningOut(outlook) ? outlook : undefined;
-    if (this.#low === undefined) {
-      if (!this.#hasWarned || nowMs - this.#lowAtMs < calmMs) return;
-      this.#hasWarned = false;
-      return logger.info({}, 'this node has enough disk space again');
-    }
-    this.#lowAtMs = nowMs;
-    if (nowMs >= this.#nextCountMs) {
-      this.#nextCountMs = nowMs + countEveryMs;
-      this.#aboutLogs = aboutLogs(await sizesByName(replicas(), clock));
-    }
-    const [alarm] = this.alarms();
-    if (alarm === undefined || this.#hasWarned) return;
-    this.#hasWarned = true;
-    logger.warn({ kind }, `this node is running out of disk space. ${alarm.message}`);
+    if (this.#low === undefined || nowMs < this.#nextCountMs) return;
+    this.#nextCountMs = nowMs + countEveryMs;
+    this.#aboutLogs = aboutLogs(await sizesByName(replicas(), clock));
   }
 
   alarms(): Alarm[] {
     if (this.#low === undefined || this.#aboutLogs === undefined) return [];
     const message = `${aboutDisk(this.#low)} ${this.#aboutLogs} Add disk space, or limit the retention of large logs.`;
-    return [{ kind, message, isWarning: true }];
+    return [{ kind: 'low-disk-space', message, isWarning: true }];
   }
 }
 

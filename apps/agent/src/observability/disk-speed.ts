@@ -1,5 +1,5 @@
-import type { Alarm } from '@commitlog/cluster/internal';
-import type { Clock, Logger, SyncTiming } from '@commitlog/runtime';
+import type { Alarm, AlarmLogging, AlarmWatch } from '@commitlog/cluster/internal';
+import type { Clock, SyncTiming } from '@commitlog/runtime';
 import { Histogram, type Registry } from 'prom-client';
 
 const bucketsSeconds = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10];
@@ -25,11 +25,14 @@ const syncsMin = 30;
 
 export interface DiskSpeedComponents {
   readonly clock: Pick<Clock, 'monotonicMs'>;
-  readonly logger: Logger;
 }
 
-/** Warns while most syncs are slow: as an alarm, and in the log when that begins and ends. */
-export class DiskSpeedWatch {
+/** Warns while most syncs are slow. */
+export class DiskSpeedWatch implements AlarmWatch {
+  readonly logging: AlarmLogging = {
+    headline: 'this node delays appends',
+    ended: 'appends no longer wait for a slow disk',
+  };
   readonly #with: DiskSpeedComponents;
   #beganAtMs: number;
   #period = { count: 0, slowCount: 0, syncMs: 0, waitMs: 0 };
@@ -54,22 +57,18 @@ export class DiskSpeedWatch {
     return this.#alarm === undefined ? [] : [this.#alarm];
   }
 
-  /** An idle node needs no timer: the next sync, or request for the alarms, ends the period. */
+  /** The next sync, or request for the alarms, ends the period. */
   #judgeIfDue(): void {
-    const { clock, logger } = this.#with;
-    const nowMs = clock.monotonicMs();
+    const nowMs = this.#with.clock.monotonicMs();
     const lastedMs = nowMs - this.#beganAtMs;
     if (lastedMs < periodMs) return;
     const { count, slowCount, syncMs, waitMs } = this.#period;
     this.#period = { count: 0, slowCount: 0, syncMs: 0, waitMs: 0 };
     this.#beganAtMs = nowMs;
-    const hadAlarm = this.#alarm !== undefined;
     this.#alarm = undefined;
     if (count >= syncsMin && 2 * slowCount > count && lastedMs < 2 * periodMs) {
-      const kind = 'slow-disk';
       const message = `Its disk is slow: on average, an fsync takes ${Math.round(syncMs / count)} ms and waits ${Math.round(waitMs / count)} ms for a thread, so appends are slowed down. Use a faster disk, or raise its limit of operations per second.`;
-      this.#alarm = { kind, message, isWarning: true };
-      if (!hadAlarm) logger.warn({ kind }, `this node delays appends. ${message}`);
-    } else if (hadAlarm) logger.info({}, 'appends no longer wait for a slow disk');
+      this.#alarm = { kind: 'slow-disk', message, isWarning: true };
+    }
   }
 }

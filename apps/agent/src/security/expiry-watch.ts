@@ -1,6 +1,6 @@
 import type { Validity } from '@commitlog/auth/server';
-import type { Alarm } from '@commitlog/cluster/internal';
-import type { Clock, Logger, Timer } from '@commitlog/runtime';
+import type { Alarm, AlarmLogging, AlarmWatch } from '@commitlog/cluster/internal';
+import type { Clock } from '@commitlog/runtime';
 
 type Credential = 'certificate' | 'authority' | 'revocations' | 'http';
 
@@ -8,7 +8,6 @@ export interface ExpiryWatchComponents {
   /** Those of the credentials that are in use now. */
   readonly validities: () => { readonly [credential in Credential]?: Validity | undefined };
   readonly clock: Clock;
-  readonly logger: Logger;
 }
 
 interface Rule {
@@ -47,29 +46,18 @@ const rules: readonly Rule[] = [
 ];
 
 const dayMs = 86_400_000;
-const checkEveryMs = 60_000;
 /** Tools such as cert-manager renew earlier than this: when a third of the lifetime is left. */
 const overdueShare = 1 / 4;
 
-/** Warns of certificates and revocation lists that expire soon: as alarms, and daily in the log. */
-export class ExpiryWatch {
+/** Warns of certificates and revocation lists that expire soon. */
+export class ExpiryWatch implements AlarmWatch {
+  readonly logging: AlarmLogging = { ended: 'no certificate or revocation list expires soon any more' };
   readonly #with: ExpiryWatchComponents;
   /** The first end that was seen of each credential. A later one shows that it gets renewed. */
   readonly #firstUntilMs: Map<Credential, number> = new Map();
-  /** The last line in the log, by the kind of its alarm. */
-  readonly #logged: Map<string, { readonly message: string; readonly atMs: number }> = new Map();
-  #timer: Timer | undefined;
 
   constructor(components: ExpiryWatchComponents) {
     this.#with = components;
-  }
-
-  start(): void {
-    if (this.#timer === undefined) this.#logRegularly();
-  }
-
-  stop(): void {
-    this.#timer?.cancel();
   }
 
   alarms(): Alarm[] {
@@ -89,23 +77,14 @@ export class ExpiryWatch {
     if (wasRenewed && leftMs >= overdueShare * (untilMs - fromMs)) return undefined;
     const hasExpired = leftMs < 0;
     const date = `${new Date(untilMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+    const state = `${hasExpired ? 'expired' : 'expires'} on ${date}`;
     return {
       kind: `${credential}-expiry`,
-      message: `${subject} ${hasExpired ? 'expired' : 'expires'} on ${date}. ${remedy}`,
+      // The log also reports the expiry itself, and a replacement that expires soon too.
+      subject: state,
+      message: `${subject} ${state}. ${remedy}`,
       // An expired CA may be unused, and an expired list stays in force.
       isWarning: !hasExpired || credential === 'authority' || credential === 'revocations',
     };
-  }
-
-  #logRegularly(): void {
-    const { clock, logger } = this.#with;
-    const atMs = clock.monotonicMs();
-    for (const { kind, message, isWarning } of this.alarms()) {
-      const last = this.#logged.get(kind);
-      if (last?.message === message && atMs - last.atMs < dayMs) continue;
-      this.#logged.set(kind, { message, atMs });
-      logger[isWarning ? 'warn' : 'error']({ kind }, message);
-    }
-    this.#timer = clock.after(checkEveryMs, () => this.#logRegularly());
   }
 }

@@ -1,3 +1,4 @@
+import { Alarms } from '@commitlog/cluster/internal';
 import type { DiskOutlook } from '@commitlog/replicated-log';
 import type { Logger } from '@commitlog/runtime';
 import { SimulatedClock } from '@commitlog/simulation';
@@ -22,7 +23,10 @@ function watching(sizes: Record<string, number> = { orders: 5e6 }) {
       const log = { name, partition: name.includes('/') ? {} : undefined };
       return [log, { describe: () => ({ bytes }) }] as unknown as StoredReplica;
     });
-  const watch = new DiskSpaceWatch({ replicas, clock, logger: { warn: write, info: write } as unknown as Logger });
+  const watch = new DiskSpaceWatch({ replicas, clock });
+  const alarms = new Alarms({ clock, logger: { warn: write, info: write } as unknown as Logger });
+  alarms.watch(watch);
+  alarms.start();
   return { watch, clock, lines };
 }
 
@@ -72,7 +76,10 @@ it('writes one warning to the log, also if the use moves around a limit', async 
   expect(lines).toEqual([expect.stringMatching(/^this node is running out of disk space. .*"orders"/)]);
 
   clock.advance(10 * minuteMs);
-  for (const used of [7, 7, 9, 9]) await watch.observe(outlookOf(used, 10 - used));
+  for (const used of [7, 7, 9, 9]) {
+    await watch.observe(outlookOf(used, 10 - used));
+    clock.advance(5000);
+  }
   expect(lines.slice(1)).toEqual(['this node has enough disk space again', expect.stringContaining('90 % full')]);
 });
 

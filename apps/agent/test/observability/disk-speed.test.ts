@@ -1,3 +1,4 @@
+import { Alarms } from '@commitlog/cluster/internal';
 import type { Logger, SyncTiming } from '@commitlog/runtime';
 import { SimulatedClock } from '@commitlog/simulation';
 import { Registry } from 'prom-client';
@@ -11,7 +12,7 @@ function newWatch() {
   const clock = new SimulatedClock();
   const spy = () => vi.fn<Logger['info']>();
   const logger = { debug: spy(), info: spy(), warn: spy(), error: spy() };
-  const watch = new DiskSpeedWatch({ clock, logger });
+  const watch = new DiskSpeedWatch({ clock });
   const period = (timings: readonly SyncTiming[]): void => {
     for (const timing of timings) watch.observe(timing);
     clock.advance(30_000);
@@ -22,7 +23,10 @@ function newWatch() {
 const times = (count: number, timing: SyncTiming): SyncTiming[] => new Array<SyncTiming>(count).fill(timing);
 
 test('warns while most syncs are slow, and logs the beginning and the end once', () => {
-  const { logger, watch, period } = newWatch();
+  const { clock, logger, watch, period } = newWatch();
+  const alarms = new Alarms({ clock, logger });
+  alarms.watch(watch);
+  alarms.start();
   period(times(100, slow));
   period(times(100, slow));
   const message = expect.stringContaining('an fsync takes 50 ms and waits 10 ms for a thread');

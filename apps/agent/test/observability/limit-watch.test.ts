@@ -1,17 +1,19 @@
+import { Alarms } from '@commitlog/cluster/internal';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it, vi } from 'vitest';
-import { LimitWatch } from '../../src/observability/limit-watch.js';
+import { limitWatch } from '../../src/observability/limit-watch.js';
 
 it('warns from 80 % of a limit on, and logs each time that begins', () => {
   const clock = new SimulatedClock();
   const logger = { debug() {}, info() {}, warn: vi.fn<() => void>(), error() {} };
   const use = { what: 'logs', used: 0, max: 50_000, advice: () => 'Delete some.' };
-  const watch = new LimitWatch({ uses: () => [use], clock, logger });
-  watch.start();
+  const alarms = new Alarms({ clock, logger });
+  alarms.watch(limitWatch(() => [use]));
+  alarms.start();
   const countsAt = (used: number): number[] => {
     use.used = used;
     clock.advance(5000);
-    return [watch.alarms().length, logger.warn.mock.calls.length];
+    return [alarms.current.length, logger.warn.mock.calls.length];
   };
   expect([39_999, 40_000, 50_000, 0, 45_000].map(countsAt)).toEqual([
     [0, 0],
@@ -21,5 +23,5 @@ it('warns from 80 % of a limit on, and logs each time that begins', () => {
     [1, 2],
   ]);
   const message = 'There are 45,000 of at most 50,000 logs. Delete some.';
-  expect(watch.alarms()).toEqual([{ kind: 'near-limit', message, isWarning: true }]);
+  expect(alarms.current).toEqual([{ kind: 'near-limit', subject: 'logs', message, isWarning: true }]);
 });

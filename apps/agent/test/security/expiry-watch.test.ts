@@ -1,3 +1,4 @@
+import { Alarms } from '@commitlog/cluster/internal';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import { ExpiryWatch } from '../../src/security/expiry-watch.js';
@@ -12,8 +13,8 @@ function watchOf(credential: string, days: number) {
   const validity = { fromMs: 0, untilMs: 0 };
   const renew = () => Object.assign(validity, { fromMs: clock.wallMs(), untilMs: clock.wallMs() + days * dayMs });
   renew();
-  const watch = new ExpiryWatch({ validities: () => ({ [credential]: validity }), clock, logger });
-  return { watch, clock, levels, renew };
+  const watch = new ExpiryWatch({ validities: () => ({ [credential]: validity }), clock });
+  return { watch, clock, logger, levels, renew };
 }
 
 it.each([
@@ -46,8 +47,10 @@ it('warns of a short-lived certificate until it is renewed, and when a renewal i
 });
 
 it('logs once a day, and at the expiry', () => {
-  const { watch, clock, levels } = watchOf('certificate', 1.1);
-  watch.start();
+  const { watch, clock, logger, levels } = watchOf('certificate', 1.1);
+  const alarms = new Alarms({ clock, logger });
+  alarms.watch(watch);
+  alarms.start();
   clock.advance(1.2 * dayMs);
   expect(levels).toEqual(['warn', 'warn', 'error']);
 });

@@ -1,8 +1,7 @@
 import { replicationAlarms } from '@commitlog/api';
 import type { inspectionV1 } from '@commitlog/api/peer';
 import { type MemberSync, nodeOf, type RaftGroup, type RaftHost } from '@commitlog/raft';
-import type { Clock, Logger, Timer } from '@commitlog/runtime';
-import type { Alarm } from '../alarms.js';
+import type { Alarm, AlarmLogging, AlarmWatch } from '../alarms.js';
 
 export interface FollowersComponents {
   /** This node's members of `default`, `system`, and the groups of all logs that are in use. */
@@ -11,35 +10,21 @@ export interface FollowersComponents {
   /** A node that is down raises no alarm here, because gossip reports it. */
   readonly isUp: (node: string) => boolean;
   readonly isRemoved: (node: string) => boolean;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
-const checkEveryMs = 5000;
-
 /** Reports which followers of this node are in sync, and which nodes it cannot reach. */
-export class Followers {
+export class Followers implements AlarmWatch {
+  readonly logging: AlarmLogging = {
+    headline: 'replication on this node is impaired',
+    ended: 'replication to all running nodes works again',
+    // A node that has just returned is behind for a moment.
+    delayMs: 3000,
+    onlyWarns: true,
+  };
   readonly #with: FollowersComponents;
-  #timer: Timer | undefined;
-  /** The nodes that the last check has found unreachable or behind, as text. */
-  #found = '';
-  #logged = '';
-  #hasWarned = false;
 
   constructor(components: FollowersComponents) {
     this.#with = components;
-  }
-
-  start(): void {
-    this.#timer?.cancel();
-    this.#timer = this.#with.clock.after(checkEveryMs, () => {
-      this.#logChanges();
-      this.start();
-    });
-  }
-
-  stop(): void {
-    this.#timer?.cancel();
   }
 
   /** The groups that this node leads, except those with a voter that it cannot judge yet. */
@@ -86,32 +71,17 @@ export class Followers {
     const alarms: Alarm[] = [];
     if (unreachable.length > 0) {
       const message = `It has no working connection with ${unreachable.join(' and ')}. Check that TCP passes between these nodes in both directions, and that their certificates are valid.`;
-      alarms.push({ kind: replicationAlarms.noLink, message });
+      alarms.push({ kind: replicationAlarms.noLink, subject: unreachable.join(), message });
     }
+    // Sleeping groups usually cost nothing: a group stays awake while a reachable member is behind.
+    const behind = this.#with.host.awakeGroups.flatMap(({ sync }) => this.#votersIn('out-of-sync', sync));
+    if (behind.every((node) => unreachable.includes(node))) return alarms;
     for (const [node, count] of this.outOfSync()) {
       if (count === 0 || unreachable.includes(node)) continue;
       const message = `It leads ${count} Raft ${count === 1 ? 'group' : 'groups'} in which ${node} is not in sync. Unless ${node} is catching up after a start, check its disk, CPU and network.`;
-      alarms.push({ kind: replicationAlarms.outOfSync, message });
+      alarms.push({ kind: replicationAlarms.outOfSync, subject: node, message });
     }
     return alarms;
-  }
-
-  /** Sleeping groups cost nothing here: a group stays awake while a reachable member is behind. */
-  #logChanges(): void {
-    const { host, logger } = this.#with;
-    const { unreachable } = this;
-    const lagging = host.awakeGroups.flatMap(({ sync }) => this.#votersIn('out-of-sync', sync));
-    const behind = [...new Set(lagging)].filter((node) => !unreachable.includes(node));
-    const found = `${unreachable} ${behind.sort()}`.trimEnd();
-    // A node that has just returned is behind for a moment.
-    const isLasting = found === this.#found;
-    this.#found = found;
-    if (!isLasting || found === this.#logged) return;
-    this.#logged = found;
-    const alarms = this.alarms();
-    for (const { kind, message } of alarms) logger.warn({ kind }, `replication on this node is impaired. ${message}`);
-    if (alarms.length === 0 && this.#hasWarned) logger.info({}, 'replication to all running nodes works again');
-    this.#hasWarned = alarms.length > 0;
   }
 
   /** The running nodes whose voters are in this state. */

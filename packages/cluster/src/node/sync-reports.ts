@@ -1,7 +1,7 @@
 import { ApiError, defaultLog } from '@commitlog/api';
 import { inspectionV1, protocolNumbers } from '@commitlog/api/peer';
 import { nodeOf, type RaftGroup } from '@commitlog/raft';
-import type { Clock, Logger } from '@commitlog/runtime';
+import type { Clock } from '@commitlog/runtime';
 import { Followers } from '../health/followers.js';
 import { InSyncReplicas } from '../health/in-sync-replicas.js';
 import type { SyncReport } from '../health/sync-survey.js';
@@ -21,10 +21,10 @@ interface OtherLogs {
 export function syncReports(
   parts: NodeParts,
   logs: OtherLogs,
-  { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
+  clock: Clock,
 ): { readonly followers: Followers; readonly inSync: InSyncReplicas } {
   const { self, host, view, features, gossip, isRunning: isUp, isRemoved } = parts;
-  const followers = new Followers({ groups: () => groupsInUse(parts, logs), host, isUp, isRemoved, clock, logger });
+  const followers = new Followers({ groups: () => groupsInUse(parts, logs), host, isUp, isRemoved });
   const inSync = new InSyncReplicas({
     nodes: () => view.nodes().filter(isUp),
     // During an upgrade, the nodes that have the new release already ask each other.

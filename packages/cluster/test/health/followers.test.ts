@@ -1,6 +1,7 @@
 import type { MemberSync } from '@commitlog/raft';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it, vi } from 'vitest';
+import { Alarms } from '../../src/alarms.js';
 import { Followers, type FollowersComponents } from '../../src/health/followers.js';
 
 /** Node a leads one group, in which b is in sync, and the learner d is not. */
@@ -13,11 +14,8 @@ function given(state: MemberSync['state'], isUp: (node: string) => boolean = () 
   ];
   const host = { awakeGroups: [{ id: 'g', self: 'a@1', term: 2, isLeader: true, sync }], unreachable: [] as string[] };
   const groups = vi.fn<() => unknown>(() => host.awakeGroups);
-  const lines: string[] = [];
-  const log = (_: object, line: string): number => lines.push(line);
-  const clock = new SimulatedClock();
-  const components = { groups, host, isUp, isRemoved: () => false, clock, logger: { warn: log, info: log } };
-  return { followers: new Followers(components as unknown as FollowersComponents), sync, host, groups, lines, clock };
+  const components = { groups, host, isUp, isRemoved: () => false };
+  return { followers: new Followers(components as unknown as FollowersComponents), sync, host, groups };
 }
 
 it('reports a voter that is not in sync, and those that the group then needs', () => {
@@ -41,9 +39,22 @@ it.each(['in-sync', 'unknown', 'out-of-sync'] as const)('leaves out a node that 
   expect(followers.alarms()).toEqual([]);
 });
 
-it('logs each lasting change once, and looks at sleeping groups only then', () => {
-  const { followers, sync, host, groups, lines, clock } = given('in-sync');
-  followers.start();
+it('looks at sleeping groups only while a reachable voter is behind', () => {
+  const { followers, sync, host, groups } = given('in-sync');
+  expect(followers.alarms()).toEqual([]);
+  [host.unreachable, sync[2]!.state] = [['c'], 'out-of-sync'];
+  expect(followers.alarms()).toMatchObject([{ kind: 'no-link' }]);
+  expect(groups).not.toHaveBeenCalled();
+});
+
+it('logs each lasting change once, as a warning', () => {
+  const { followers, sync, host } = given('in-sync');
+  const lines: string[] = [];
+  const log = (_: object, line: string): void => void lines.push(line);
+  const clock = new SimulatedClock();
+  const alarms = new Alarms({ clock, logger: { warn: log, info: log, debug() {}, error() {} } });
+  alarms.watch(followers);
+  alarms.start();
   host.unreachable = ['b'];
   clock.advance(5000);
   host.unreachable = [];
@@ -56,5 +67,4 @@ it('logs each lasting change once, and looks at sleeping groups only then', () =
   clock.advance(60_000);
   const expected = ['c is not in sync', 'no working connection with c', 'works again'];
   expect(lines).toEqual(expected.map((part) => expect.stringContaining(part)));
-  expect(groups).toHaveBeenCalledTimes(3);
 });
