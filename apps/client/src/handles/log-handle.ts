@@ -61,6 +61,7 @@ import {
   requireOffset,
 } from './call-options.js';
 import { lookUpKey } from './key-lookup.js';
+import { hasOtherValue, warnOfMisplacedName } from './misplaced-name.js';
 import { Partitions } from './partitioned-log.js';
 import { routeAppends } from './routed-appends.js';
 import { RoutedReading } from './routed-reading.js';
@@ -116,6 +117,7 @@ export class LogHandle<T> implements Commitlog<T> {
       const { expectedOffset, signal } = options;
       const { components } = this.#scope;
       components.unknownOptions?.check('append', options);
+      if (typeof value === 'string' && hasOtherValue(options, value)) warnOfMisplacedName('append', value, this.#scope);
       const record = recordOf(
         this.#encoder,
         value,
@@ -148,6 +150,8 @@ export class LogHandle<T> implements Commitlog<T> {
       requireAppendOptions(options);
       const { components } = this.#scope;
       components.unknownOptions?.check('delete', options);
+      // A program that has named its log in `connect` means a key.
+      if (typeof key === 'string' && this.name === 'default') warnOfMisplacedName('delete', key, this.#scope);
       const { headers, producerTimeMs, expectedOffset, signal } = options;
       const record = tombstoneOf({ key, headers, producerTimeMs }, components.clock.wallMs());
       return this.#appender().append(record, expectedOffset, signal);
@@ -189,6 +193,7 @@ export class LogHandle<T> implements Commitlog<T> {
   read(options: ReadOptions = {}): Reading<T> {
     requireReadOptions(options);
     this.#scope.components.unknownOptions?.check('read', options);
+    if (typeof options === 'string') warnOfMisplacedName('read', options, this.#scope);
     const plain = options.cursor === undefined ? this.#read(options) : this.#readWithCursor(options.cursor, options);
     return new RoutedReading(options, { scope: this.#scope, plain, findPartitions: () => this.#findPartitions() });
   }
@@ -324,9 +329,13 @@ export class LogHandle<T> implements Commitlog<T> {
     return new LogHandle(this.#scope, codec);
   }
 
-  log(name: string): Commitlog<T> {
+  log<U = T>(name: string, options?: { readonly codec?: Codec<U> | undefined }): Commitlog<U> {
     if (typeof name !== 'string' || !isLogName(name)) throw invalidCall(logNameProblem(String(name)));
-    return new LogHandle(this.#scope.of(name), this.#codec);
+    this.#scope.components.unknownOptions?.check('log', options);
+    const codec = options?.codec;
+    if (codec !== undefined) requireCodec(codec, 'encode', 'decode');
+    // Without a codec of its own, the log has values of this log's type.
+    return new LogHandle(this.#scope.of(name), codec ?? (this.#codec as unknown as Codec<U>));
   }
 
   async partitioned(

@@ -143,6 +143,9 @@ export interface Commitlog<T = Uint8Array> {
    */
   withCodec<U>(codec: Codec<U>): Commitlog<U>;
 
+  /** Returns another log of the cluster, with values of the codec's type. */
+  log<U>(name: string, options: { readonly codec: Codec<U> }): Commitlog<U>;
+
   /**
    * Returns another log of the cluster, with values of the same type, over the same connections. It
    * is used with the first call, which fails with `LOG_NOT_FOUND` if it does not exist. Closing it

@@ -32,6 +32,7 @@ interface OptionsOf {
   readonly 'producer.write': RecordOptions;
   readonly read: Omit<ReadOptions, 'withStubs' | 'withBlanks' | 'endsAtStableEnd'> & PartitionedReadOptions;
   readonly get: GetOptions;
+  readonly log: Pick<TableOptions<unknown>, 'codec'>;
   readonly lookup: LookupOptions<unknown>;
   readonly consumer: ConsumerSettings<unknown>;
   readonly runBatches: BatchOptions;
@@ -130,6 +131,7 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
   },
   runBatches: { maxRecords: true, maxBytes: true, maxWaitMs: true, maxWait: true },
   transform: { to: true, toId: true, codec: true },
+  log: { codec: true },
   partitioned: {
     replicas: true,
     retention: true,

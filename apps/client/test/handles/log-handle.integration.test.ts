@@ -1,7 +1,7 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { partitionOf } from '@commitlog/api/client';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type Commitlog, connect, text } from '../../src/index.js';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { type Commitlog, connect, json, text } from '../../src/index.js';
 
 let cluster: TestCluster;
 let client: Commitlog<string>;
@@ -181,4 +181,32 @@ test('a missing partition stops only its own keys', async () => {
   await client.logs.delete(`${log.name}/1`);
   await expect(log.append('a', { key: 'a' })).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
   expect(await log.append('d', { key: 'd' })).toMatchObject({ partition: 0 });
+});
+
+test('a handle uses the codec that it is given', async () => {
+  const { name } = await newLog(undefined);
+  const orders = client.log(name, { codec: json<{ item: string }>() });
+  await orders.append({ item: 'tea' });
+  expect([(await orders.get(0)).value.item, (await client.log(name).get(0)).value]).toEqual(['tea', '{"item":"tea"}']);
+  expect(() => client.log(name, { codec: 'json' as never })).toThrow(/codec/);
+});
+
+test("the client warns once if a call begins with a log's name", async () => {
+  const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warned.mockRestore());
+  const log = await newLog(undefined);
+  await using named = await connect({ servers: cluster.addresses, insecure: true, log: log.name });
+  const record = { key: 'ada', value: 'tea' };
+  await Promise.all([client.append('tea', record), client.append('no name!', record), log.append('orders', record)]);
+  await Promise.all([client.append('orders', { key: 'ada' }), log.delete('orders'), named.delete('orders')]);
+  expect(warned).not.toHaveBeenCalled();
+
+  for (const name of ['orders', 'bills']) {
+    await client.append(name, record);
+    await client.read(name as never).close();
+    await client.delete(name);
+  }
+  expect(warned.mock.calls.map(([message]) => message)).toEqual(
+    ['append', 'read', 'delete'].map((call) => expect.stringContaining(`client.log('orders').${call}(`)),
+  );
 });
