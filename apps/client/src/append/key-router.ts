@@ -130,9 +130,9 @@ export class KeyRouter implements SenderRouter {
     const current = [...this.#senders].filter(([partition]) => !this.#behind.has(partition));
     for (const [partition] of current) this.#behind.set(partition, before.count);
     for (const [partition, sender] of current) {
-      sender.recall((appends) => {
+      sender.recall((passOn) => {
         this.#behind.delete(partition);
-        for (const append of appends) append.entry.follow(this.#appendAgain(append, sender, partition));
+        passOn((append) => this.#appendAgain(append, sender, partition));
       });
     }
   }

@@ -14,6 +14,7 @@ import {
 } from '../public/record.js';
 import { recordsOf } from './batch-records.js';
 import type { Sender } from './sender.js';
+import type { AppendAgain } from './unsent.js';
 
 type SenderState = 'pendingBytes' | 'hasRoom' | 'end' | 'failure';
 
@@ -25,7 +26,12 @@ export interface ProducerSender<One, Many>
   write(record: RecordInput, onFailed: (error: CommitlogError) => void): Promise<One>;
   appendBatch(records: readonly RecordInput[]): Promise<Many>;
   /** Resolves when the appends so far are settled. Absent if the last one settles last. */
-  flushed?(last: Promise<unknown>): Promise<void>;
+  flushed?(): Promise<void>;
+}
+
+/** The senders of the partitions that a producer finds behind the name of its log. */
+interface Successor<One, Many> extends Omit<ProducerSender<One, Many>, 'appendBatch'> {
+  appendAtomically(records: readonly RecordInput[]): Promise<Many>;
 }
 
 export interface LogProducerComponents<T, One, Many> {
@@ -46,6 +52,11 @@ const resolved = Promise.resolve();
 export class LogProducer<T, One extends Appended = Appended, Many extends One | readonly One[] = One & AppendedBatch> {
   readonly name: string | undefined;
   readonly #with: LogProducerComponents<T, One, Many>;
+  /** The first sender, or its successor. A getter would make each `write` measurably slower. */
+  #sender: Omit<ProducerSender<One, Many>, 'appendBatch'>;
+  #successor: Successor<One, Many> | undefined;
+  /** Resolves when the appends that the first sender has passed on have settled. */
+  #passedOn: Promise<void> | undefined;
   #last: Promise<One | readonly One[] | undefined> = Promise.resolve(undefined);
   #ready: Promise<void> | undefined;
   #writable: WritableStream<T> | undefined;
@@ -55,14 +66,15 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
   constructor(name: string | undefined, components: LogProducerComponents<T, One, Many>) {
     this.name = name;
     this.#with = components;
+    this.#sender = components.sender;
   }
 
   get pendingBytes(): number {
-    return this.#with.sender.pendingBytes;
+    return this.#sender.pendingBytes;
   }
 
   get ready(): Promise<void> {
-    const { end, hasRoom } = this.#with.sender;
+    const { end, hasRoom } = this.#sender;
     if (this.#ready === undefined && end === undefined && hasRoom) return resolved;
     this.#ready ??= this.#whenReady().finally(() => {
       this.#ready = undefined;
@@ -71,12 +83,13 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
     return this.#ready;
   }
 
-  open(): Promise<void> {
-    return this.#with.sender.open();
+  async open(): Promise<void> {
+    if (this.#successor === undefined) await this.#sender.open();
+    await this.#successor?.open();
   }
 
   append(value: T, options?: RecordOptions): Promise<One> {
-    const { sender } = this.#with;
+    const sender = this.#sender;
     if (sender.end?.code === 'CLOSED') return this.#refuseClosed(sender.end);
     try {
       return this.#asLast(sender.append(this.#recordOf('producer.append', value, options)));
@@ -86,7 +99,7 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
   }
 
   write(value: T, options?: RecordOptions): boolean {
-    const { sender } = this.#with;
+    const sender = this.#sender;
     try {
       if (sender.end === undefined)
         this.#last = sender.write(this.#recordOf('producer.write', value, options), this.#writeFailed);
@@ -101,11 +114,13 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
   }
 
   appendBatch(records: readonly (NewRecord<T> | Tombstone)[], options?: unknown): Promise<Many> {
-    const { sender, codec, clock } = this.#with;
-    if (sender.end?.code === 'CLOSED') return this.#refuseClosed(sender.end);
+    const { end } = this.#sender;
+    if (end?.code === 'CLOSED') return this.#refuseClosed(end);
     try {
       requireNoOptions(options);
-      return this.#asLast(sender.appendBatch(recordsOf(records, codec, clock.wallMs())));
+      const { sender, codec, clock } = this.#with;
+      const encoded = recordsOf(records, codec, clock.wallMs());
+      return this.#asLast(this.#successor?.appendAtomically(encoded) ?? sender.appendBatch(encoded));
     } catch (error) {
       // An empty list leaves no gap.
       return Array.isArray(records) && records.length === 0 ? rejected(error) : this.#fail(error);
@@ -114,10 +129,11 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
 
   async flush(): Promise<One | undefined> {
     const last = this.#last;
-    this.#with.sender.seal();
+    this.#sender.seal();
     try {
-      await this.#with.sender.flushed?.(last);
+      await this.#sender.flushed?.();
       const appended = await last;
+      await this.#passedOn;
       if (this.#failure === undefined) return [appended].flat().at(-1) as One | undefined;
     } catch (error) {
       throw this.#failure ?? error;
@@ -155,6 +171,33 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
     return this.close();
   }
 
+  /** The name has partitions, and the first sender has sent nothing. */
+  continueWith(successor: Successor<One, Many>, passOn: (appendAgain: AppendAgain) => void): void {
+    const { end } = this.#sender;
+    this.#sender = successor;
+    this.#successor = successor;
+    passOn(({ entry, records }) =>
+      entry.method === 'appendBatch' ? successor.appendAtomically(records) : successor.append(records[0]!),
+    );
+    this.#passedOn = successor.flushed?.();
+    if (end !== undefined) successor.close(this.#closing === undefined ? 'the log' : 'the producer');
+  }
+
+  /** Accepts no more appends, because the log is closed. */
+  stop(): void {
+    this.#sender.close('the log');
+  }
+
+  /** Waits for the open appends, and closes the connections. */
+  async drain(): Promise<void> {
+    // The first sender may pass its appends on meanwhile.
+    await this.#with.sender.idle();
+    await this.#sender.idle();
+    // A pending `open` would continue, and could fence the next producer with this name.
+    this.#sender.abandon(closed('the producer'));
+    this.#with.onOver();
+  }
+
   #recordOf(call: string, value: T, options: RecordOptions | undefined): RecordInput {
     const { codec, clock, unknownOptions } = this.#with;
     requireRecordOptions(options);
@@ -181,36 +224,32 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
 
   /** Refuses an invalid append, and all later ones. */
   #fail(error: unknown): Promise<never> {
-    this.#with.sender.failed(error as CommitlogError);
+    this.#sender.failed(error as CommitlogError);
     return this.#asLast(rejected(error));
   }
 
   get #failure(): CommitlogError | undefined {
-    return this.#with.sender.failure;
+    return this.#sender.failure;
   }
 
   async #whenReady(): Promise<void> {
-    const { sender } = this.#with;
-    while (sender.end === undefined && !sender.hasRoom)
-      await new Promise<void>((resolve) => sender.onProgress(resolve));
-    if (sender.end !== undefined) throw this.#failure ?? sender.end;
+    while (this.#sender.end === undefined && !this.#sender.hasRoom)
+      await new Promise<void>((resolve) => this.#sender.onProgress(resolve));
+    if (this.#sender.end !== undefined) throw this.#failure ?? this.#sender.end;
   }
 
   async #close(): Promise<void> {
-    this.#with.sender.close('the producer');
+    this.#sender.close('the producer');
     try {
       await this.flush();
     } finally {
       // The sender reports a failure before the outcome of earlier batches.
-      await this.#with.sender.idle();
-      // A pending `open` would continue, and could fence the next producer with this name.
-      this.#with.sender.abandon(closed('the producer'));
-      this.#with.onOver();
+      await this.drain();
     }
   }
 
   abort(reason: unknown): void {
-    this.#with.sender.abandon(new CommitlogError('ABORTED', 'the producer was aborted', { cause: reason }));
+    this.#sender.abandon(new CommitlogError('ABORTED', 'the producer was aborted', { cause: reason }));
     this.#with.onOver();
   }
 }

@@ -1,8 +1,8 @@
 import type { RecordInput } from '@commitlog/record';
 import { CommitlogError } from '../errors.js';
 import { aborted } from '../failures.js';
-import type { BatchPosition, PendingAppend } from './pending-batch.js';
-import type { Unsent } from './unsent.js';
+import type { BatchPosition, PendingAppend, SenderObserver } from './pending-batch.js';
+import type { AppendAgain, NewAppend, Unsent } from './unsent.js';
 
 export interface SenderSettings {
   /** Its name, for errors. */
@@ -132,9 +132,14 @@ export class PendingAppends {
     entry.reject(error);
   }
 
-  /** Another sender will report the outcome. */
-  passOn(entry: PendingAppend): void {
-    this.#remove(entry);
+  /** Gives each unsent append the outcome of its repetition, oldest first. */
+  passOn(appendAgain: AppendAgain, observer: SenderObserver | undefined): void {
+    const appends = this.#unsent.takeAppends();
+    for (const { entry } of appends) this.#remove(entry);
+    for (const append of appends) {
+      if (observer?.inTrace === undefined) repeat(append, appendAgain);
+      else observer.inTrace(append.entry.trace, () => repeat(append, appendAgain));
+    }
   }
 
   /** Notes the error of an append, which may become the {@link failure}. */
@@ -168,6 +173,16 @@ export class PendingAppends {
     }
     this.#onAborted();
   };
+}
+
+function repeat({ entry, records: views, expectedOffset }: NewAppend, appendAgain: AppendAgain): void {
+  // The records of a batch have getters, which a later copy would lose.
+  const records = views.map(({ key, value, headers, time }) => ({ key, value, headers, time }) as RecordInput);
+  try {
+    entry.follow(appendAgain({ entry, records, expectedOffset }));
+  } catch (error) {
+    entry.reject(error as CommitlogError);
+  }
 }
 
 export function producerFailed(cause: CommitlogError): CommitlogError {

@@ -5,7 +5,6 @@ import { CommitlogError } from '../errors.js';
 import { closed, isWorthWaiting, namesPartitions, refused, tooLarge, tooLate, unencodable } from '../failures.js';
 import type { Appended, AppendedBatch } from '../public/record.js';
 import { Deadlines, fixedTimeouts, type Timeouts } from './deadlines.js';
-import { type Handover, repeatAppends } from './handover.js';
 import { InFlight, type ProducerIdentity, type Transport } from './in-flight.js';
 import { PendingAppends, type SenderSettings } from './pending-appends.js';
 import {
@@ -16,7 +15,7 @@ import {
   type SenderObserver,
 } from './pending-batch.js';
 import { Refusals } from './refusals.js';
-import { type NewAppend, Unsent } from './unsent.js';
+import { type NewAppend, type Recall, Unsent } from './unsent.js';
 
 export interface SenderComponents {
   readonly transport: Transport;
@@ -95,7 +94,7 @@ export class Sender {
   /** Set if the log is a partition, and gets records by their keys. */
   router: SenderRouter | undefined;
   /** Set if the name may have partitions. Called once a server has said so. */
-  findPartitions: (() => Promise<Handover>) | undefined;
+  findPartitions: (() => Promise<Recall>) | undefined;
   readonly #settings: SenderSettings;
   readonly #with: SenderComponents;
   /** Appends without a sequence. */
@@ -127,7 +126,7 @@ export class Sender {
   /** Whether the stream has sent any response. An earlier error concerns the stream itself. */
   #hasAnswered = false;
   #watchers: (() => void)[] = [];
-  #onRecalled: ((appends: readonly NewAppend[]) => void) | undefined;
+  #onRecalled: Recall | undefined;
   /** Start of the last request for the cluster's size limit, by the monotonic clock. */
   #limitAskedMs = Number.NEGATIVE_INFINITY;
   #isAskingLimit = false;
@@ -299,7 +298,7 @@ export class Sender {
   }
 
   /** Sends no new batch until those in flight are settled, and then gives up all other appends. */
-  recall(onRecalled: (appends: readonly NewAppend[]) => void): void {
+  recall(onRecalled: Recall): void {
     this.#onRecalled = onRecalled;
     this.#afterSettling();
   }
@@ -366,7 +365,7 @@ export class Sender {
     if (this.#phase !== 'opening') return;
     this.#retryTimer?.cancel();
     if (this.findPartitions !== undefined && namesPartitions(error)) {
-      void this.#handOver(this.findPartitions());
+      void this.#recallFor(this.findPartitions());
       return;
     }
     this.#trouble = error;
@@ -443,13 +442,13 @@ export class Sender {
   }
 
   /** Until the partitions are found, appends wait as they do for a producer. Never throws. */
-  async #handOver(found: Promise<Handover>): Promise<void> {
+  async #recallFor(partitions: Promise<Recall>): Promise<void> {
     try {
-      const handover = await found;
+      const onRecalled = await partitions;
       if (this.#phase !== 'opening') return;
       this.#reset();
-      handover((successor) => repeatAppends(this.#giveUpUnsent(), successor, this.#with.observer));
       this.#phase = 'closed';
+      this.recall(onRecalled);
       this.#deadlines.settleOpeners();
     } catch (error) {
       if (this.#phase !== 'opening') return;
@@ -459,13 +458,6 @@ export class Sender {
       else this.#refuseUnopened(new CommitlogError(code, message, { outcome: 'not-applied', partition, cause }));
     }
     this.#afterSettling();
-  }
-
-  /** Takes the waiting appends, whose outcome another sender will report. */
-  #giveUpUnsent(): readonly NewAppend[] {
-    const appends = this.#unsent.takeAppends();
-    for (const { entry } of appends) this.#appends.passOn(entry);
-    return appends;
   }
 
   /** Discards the current stream. The next request opens a new one. */
@@ -746,7 +738,7 @@ export class Sender {
     const onRecalled = this.#inFlight.isEmpty ? this.#onRecalled : undefined;
     if (onRecalled !== undefined) {
       this.#onRecalled = undefined;
-      onRecalled(this.#giveUpUnsent());
+      onRecalled((appendAgain) => this.#appends.passOn(appendAgain, this.#with.observer));
     }
     this.#unsent.fill();
     this.#schedulePump();

@@ -9,6 +9,12 @@ export interface NewAppend {
   readonly expectedOffset: number | undefined;
 }
 
+/** Repeats an append in another sender, before it returns. May throw. */
+export type AppendAgain = (append: NewAppend) => Promise<unknown>;
+
+/** Takes the waiting appends of a sender by calling `passOn`, and directs later ones elsewhere. */
+export type Recall = (passOn: (appendAgain: AppendAgain) => void) => void;
+
 /**
  * Appends that were not sent, or will be sent again under another sequence. Records are collected
  * in batches, up to a limit on memory. Further appends wait for space.

@@ -1,9 +1,9 @@
 import type { groupsV1, logsV1, Partitioning, ServiceClient } from '@commitlog/api/client';
 import type { RecordInput } from '@commitlog/record';
-import type { Appender } from '../append/handover.js';
 import { KeyOrder } from '../append/key-order.js';
 import { hasGrownFrom } from '../append/key-router.js';
 import { KeyRouters } from '../append/key-routers.js';
+import type { LogRouter } from '../append/log-router.js';
 import type { SenderSettings } from '../append/pending-appends.js';
 import type { SenderObserver } from '../append/pending-batch.js';
 import { type ProducerProgress, Sender } from '../append/sender.js';
@@ -60,6 +60,14 @@ export interface OpenReading {
   end(ending: 'disconnected'): void;
 }
 
+/** The producer of a handle, whose appends may go to the scopes of partitions. */
+export interface OpenProducer {
+  /** Accepts no more appends. */
+  stop(): void;
+  /** Waits for its appends, and closes its connections. */
+  drain(): Promise<void>;
+}
+
 /** How long `close` waits for a change to a log or group that has begun, in ms. */
 const keepOpenMsMax = 1000;
 
@@ -78,8 +86,7 @@ interface Awake {
   readonly unfinished: Set<Promise<unknown>>;
   /** See {@link LogScope.finishBeforeClose}. */
   readonly begun: Set<Promise<unknown>>;
-  /** See {@link LogScope.addDrain}. */
-  drains?: Set<() => Promise<void>>;
+  producers?: Set<OpenProducer>;
   appends?: Sender | undefined;
   strayAppends?: Sender;
 }
@@ -111,8 +118,8 @@ export class LogScope {
   /** Shared by all scopes of a client. */
   readonly keyOrder: KeyOrder;
   readonly routers: KeyRouters;
-  /** Takes the place of {@link appends} for handles, once the name has shown partitions. */
-  routedAppends: Appender | undefined;
+  /** Shared by the handles of this scope, from their first append on. */
+  router: LogRouter | undefined;
   readonly #table: ScopeTable<LogScope>;
   #state: Awake | Asleep;
   #isClosed = false;
@@ -200,16 +207,12 @@ export class LogScope {
     this.#awake().closings.push(work);
   }
 
-  /**
-   * Makes `close` wait for appends that went to the partitions of this name.
-   *
-   * @returns a function that undoes this
-   */
-  addDrain(drain: () => Promise<void>): () => void {
+  /** Makes `close` end this producer. @returns a function that undoes this */
+  addProducer(producer: OpenProducer): () => void {
     const state = this.#awake();
-    state.drains ??= new Set();
-    state.drains.add(drain);
-    return () => void state.drains!.delete(drain);
+    state.producers ??= new Set();
+    state.producers.add(producer);
+    return () => void state.producers!.delete(producer);
   }
 
   /** Lets work that has begun make further calls and appends during `close`, for one deadline. */
@@ -359,6 +362,7 @@ export class LogScope {
       transport.close();
     }
     senders.clear();
+    if (this.router?.isPlain) this.router = undefined;
     // The reads of a consumer may still use it. They only need `refresh`, which keeps working.
     this.connections.closeDirectory(directory);
     return true;
@@ -401,6 +405,7 @@ export class LogScope {
   async #close(): Promise<void> {
     if (this.#state.isAwake) await this.#closeAwake(this.#state);
     else this.#isClosed = true;
+    await this.router?.drain();
     this.#table.noteClosed(this);
     if (this.first !== this) return;
     this.#table.stop();
@@ -419,6 +424,7 @@ export class LogScope {
     if (routing.length > 0) await this.#waitFor(routing, this.init.deadlineMs);
     this.#isClosed = true;
     for (const sender of senders.keys()) sender.close('the log');
+    for (const producer of state.producers ?? []) producer.stop();
     const others = this.first === this ? this.#table.all : [];
     await Promise.all(others.map((other) => other.close()));
     for (const reading of [...readings]) reading.end('disconnected');
@@ -427,7 +433,7 @@ export class LogScope {
       sender.abandon(closed('the log'));
       transport.close();
     }
-    if (state.drains !== undefined) await Promise.all([...state.drains].map((drain) => drain()));
+    if (state.producers !== undefined) await Promise.all([...state.producers].map((producer) => producer.drain()));
     if (unfinished.size > 0) await this.#waitFor(unfinished, keepOpenMsMax);
     // Only now: pending appends may need a new leader.
     this.connections.closeDirectory(directory);
@@ -450,9 +456,7 @@ export class LogScope {
       const state = scope.#state;
       if (!state.isAwake) continue;
       if (scope !== this) for (const reading of [...state.readings]) reading.end('disconnected');
-      // These are the producers of handles. A router may need `appends`.
-      for (const sender of state.senders.keys())
-        if (sender.findPartitions && sender !== state.appends) sender.close('the log');
+      for (const producer of state.producers ?? []) producer.stop();
     }
     await Promise.all(unlocated.map((sender) => sender.idle()));
   }
@@ -470,8 +474,8 @@ export class LogScope {
   }
 }
 
-function isIdle({ senders, readings, closings, unfinished, begun, drains }: Awake): boolean {
-  if (readings.size + closings.length + unfinished.size + begun.size + (drains?.size ?? 0) > 0) return false;
+function isIdle({ senders, readings, closings, unfinished, begun }: Awake): boolean {
+  if (readings.size + closings.length + unfinished.size + begun.size > 0) return false;
   return [...senders].every(([sender, transport]) => sender.isReplaceable && transport.isIdle);
 }
 

@@ -2,13 +2,12 @@ import type { logV1 } from '@commitlog/api/client';
 import { isLogName, logNameProblem } from '@commitlog/api/client';
 import { hasErrorCode } from '@commitlog/runtime';
 import { recordsOf } from '../append/batch-records.js';
-import type { Appender } from '../append/handover.js';
-import { LogProducer } from '../append/log-producer.js';
+import { LogRouter } from '../append/log-router.js';
 import type { Cluster } from '../cluster/directory.js';
 import { askAnyServer } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
-import { closed, invalidCall, namesPartitions, rejected, writesFailed } from '../failures.js';
+import { closed, invalidCall, namesPartitions, rejected } from '../failures.js';
 import { consumersOf } from '../group/consumers.js';
 import { GroupsClient } from '../group/groups-client.js';
 import { nameLost } from '../group/output-finder.js';
@@ -17,7 +16,7 @@ import { TransactionsClient } from '../group/transactions-client.js';
 import { named } from '../logs/log-messages.js';
 import { LogsClient } from '../logs/logs-client.js';
 import { withNullWarning } from '../logs/null-values.js';
-import { createPartitioned, type OpenPartitions, openPartitioned } from '../logs/partitions-client.js';
+import { createPartitioned, openPartitioned } from '../logs/partitions-client.js';
 import { QuotasClient } from '../logs/quotas-client.js';
 import { type Codec, requireCodec } from '../public/codec.js';
 import type {
@@ -62,10 +61,10 @@ import {
 } from './call-options.js';
 import { lookUpKey } from './key-lookup.js';
 import { hasOtherValue, warnOfMisplacedName } from './misplaced-name.js';
-import { Partitions } from './partitioned-log.js';
-import { routeAppends } from './routed-appends.js';
+import { PartitionedView } from './partitioned-log.js';
+import { findPartitions, Partitions } from './partitions.js';
+import { handleProducer } from './producers.js';
 import { RoutedReading } from './routed-reading.js';
-import { RoutedSender } from './routed-sender.js';
 
 const requireReadOptions = optionsCheck<ReadOptions>('from', 'cursor', 'consistency', 'atLeast', 'logId');
 const requireTransactionOptions = optionsCheck<TransactionOptions>('signal');
@@ -124,7 +123,7 @@ export class LogHandle<T> implements Commitlog<T> {
         hasRecordOptions(options) ? options : undefined,
         components.clock.wallMs(),
       );
-      return this.#appender().append(record, expectedOffset, signal);
+      return this.#router().append(record, expectedOffset, signal);
     } catch (error) {
       return rejected(error);
     }
@@ -139,7 +138,7 @@ export class LogHandle<T> implements Commitlog<T> {
       const { components } = this.#scope;
       components.unknownOptions?.check('appendBatch', options);
       const encoded = recordsOf(records, this.#encoder, components.clock.wallMs());
-      return this.#appender().appendBatch(encoded, options.expectedOffset, options.signal);
+      return this.#router().appendBatch(encoded, options.expectedOffset, options.signal);
     } catch (error) {
       return rejected(error);
     }
@@ -154,7 +153,7 @@ export class LogHandle<T> implements Commitlog<T> {
       if (typeof key === 'string' && this.name === 'default') warnOfMisplacedName('delete', key, this.#scope);
       const { headers, producerTimeMs, expectedOffset, signal } = options;
       const record = tombstoneOf({ key, headers, producerTimeMs }, components.clock.wallMs());
-      return this.#appender().append(record, expectedOffset, signal);
+      return this.#router().append(record, expectedOffset, signal);
     } catch (error) {
       return rejected(error);
     }
@@ -178,16 +177,7 @@ export class LogHandle<T> implements Commitlog<T> {
   }
 
   producer(settings: ProducerSettings = {}): Producer<T> {
-    const sender = new RoutedSender(settings, { scope: this.#scope, findPartitions: () => this.#findPartitions() });
-    const { clock, unknownOptions, warnAlways } = this.#scope.components;
-    return new LogProducer(settings.name, {
-      sender,
-      codec: this.#encoder,
-      clock,
-      unknownOptions,
-      onWriteFailed: (error) => warnAlways?.(writesFailed(this.name, error)),
-      onOver: () => sender.release(),
-    });
+    return handleProducer(settings, this.#encoder, this.#scope);
   }
 
   read(options: ReadOptions = {}): Reading<T> {
@@ -195,7 +185,7 @@ export class LogHandle<T> implements Commitlog<T> {
     this.#scope.components.unknownOptions?.check('read', options);
     if (typeof options === 'string') warnOfMisplacedName('read', options, this.#scope);
     const plain = options.cursor === undefined ? this.#read(options) : this.#readWithCursor(options.cursor, options);
-    return new RoutedReading(options, { scope: this.#scope, plain, findPartitions: () => this.#findPartitions() });
+    return new RoutedReading(options, { scope: this.#scope, plain, handleOf: (scope) => handleOf(scope, this.#codec) });
   }
 
   consumer<U = T>(settings: WorkerSettings<U>): Consumer<U> {
@@ -204,22 +194,11 @@ export class LogHandle<T> implements Commitlog<T> {
     return consumersOf(this.#scope).open(settings, this.#codec as unknown as Codec<U>);
   }
 
-  #appender(): Appender {
+  #router(): LogRouter {
     const scope = this.#scope;
     if (scope.isClosedToHandles) throw closed('the log', { outcome: 'not-applied' });
-    if (scope.routedAppends !== undefined) return scope.routedAppends;
-    const { appends } = scope;
-    appends.findPartitions ??= () => routeAppends(scope, this.#findPartitions());
-    return appends;
-  }
-
-  async #findPartitions(): Promise<Partitions<T>> {
-    return this.#partitionsOf(this.name, await openPartitioned(this.#scope.first, this.name));
-  }
-
-  #partitionsOf(name: string, opened: OpenPartitions): Partitions<T> {
-    const handleOf = <U>(partition: LogScope, codec: Codec<U>): Commitlog<U> => new LogHandle(partition, codec);
-    return new Partitions({ name, opened, codec: this.#codec }, { client: this.#scope.first, handleOf });
+    scope.router ??= routerOf(scope);
+    return scope.router;
   }
 
   #readWithCursor(cursor: string, { from = 'start', onSkipped, ...options }: ReadOptions): Reading<T> {
@@ -309,7 +288,10 @@ export class LogHandle<T> implements Commitlog<T> {
         throw new CommitlogError('RECORD_ABORTED', `the record at offset ${offset} was aborted`, { offset });
       }
     } catch (error) {
-      if (namesPartitions(error)) return await (await this.#findPartitions()).get(at, given);
+      if (namesPartitions(error)) {
+        const partitions = await findPartitions(this.#scope);
+        return await partitions.get(at, given, (partition) => handleOf(partitions.scopeOf(partition), this.#codec));
+      }
       if (hasErrorCode(error, 'RECORD_ABORTED')) throw error;
       // The read has continued at a later record, which the codec need not know.
       if (reading.nextOffset === undefined || reading.nextOffset <= offset) throw error;
@@ -350,7 +332,7 @@ export class LogHandle<T> implements Commitlog<T> {
     const opened = await (partitions === undefined
       ? openPartitioned(this.#scope, name)
       : createPartitioned(this.#scope, name, partitions, settings));
-    return this.#partitionsOf(name, opened);
+    return new PartitionedView(new Partitions(name, opened, this.#scope.first), this.#codec, handleOf);
   }
 
   async table<U = T>(name: string, options: TableOptions<U> = {}): Promise<Table<U>> {
@@ -417,4 +399,13 @@ export class LogHandle<T> implements Commitlog<T> {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
+}
+
+function handleOf<T>(scope: LogScope, codec: Codec<T>): Commitlog<T> {
+  return new LogHandle(scope, codec);
+}
+
+/** Outside the class, because a closure in `#router` would cost each append an allocation. */
+function routerOf(scope: LogScope): LogRouter {
+  return new LogRouter(scope, () => findPartitions(scope));
 }

@@ -2,12 +2,18 @@ import { type Clock, sleep, untilAborted } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { aborted, invalid, missingRuleText } from '../failures.js';
 import type { PartitionWatch } from '../logs/partition-watch.js';
-import type { InPartition, PartitionedReading, Reading } from '../public/reading.js';
+import type {
+  InPartition,
+  PartitionedReading,
+  PartitionedReadOptions,
+  Reading,
+  ReadOptions,
+} from '../public/reading.js';
 import type { LogRecord, RecordBatch } from '../public/record.js';
 import { Changes } from '../waiting/changes.js';
 import { PartitionOrder } from './partition-order.js';
 
-export interface PartitionsReadingInit {
+interface PartitionsReadingInit {
   /** Name of the partitioned log. */
   readonly name: string;
   /** Whether the read fails if it cannot make sure that it has seen all partitions. */
@@ -54,8 +60,10 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
   #isChecking = false;
   #closing: Promise<unknown> | undefined;
 
-  constructor(init: PartitionsReadingInit, components: PartitionsReadingComponents<T>) {
-    this.#init = init;
+  constructor(name: string, options: PartitionedReadOptions, components: PartitionsReadingComponents<T>) {
+    const { from, cursor, follow = false, limit, signal, consistency } = options;
+    const isFromEnd = cursor === undefined && (from === 'end' || 'last' in Object(from));
+    this.#init = { name, follow, isFromEnd, limit, signal, confirmsEnd: consistency !== 'committed' };
     this.#with = components;
     this.#addPartitions(false);
   }
@@ -270,6 +278,17 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
     const advice = isDenied ? missingRuleText(name) : '';
     throw new CommitlogError(code, `partition ${partition} of "${name}": ${message}${advice}`, values);
   }
+}
+
+/** The options for the read of one partition. @param isNew all its records are newer than the read */
+export function partOptions(options: PartitionedReadOptions, isNew: boolean): ReadOptions {
+  const { from, signal } = options;
+  return {
+    ...options,
+    ...(isNew && !('time' in Object(from)) && { from: 'start' }),
+    // Node.js warns of a signal with many listeners.
+    ...(signal instanceof AbortSignal && { signal: AbortSignal.any([signal]) }),
+  };
 }
 
 /** @param item a record or a batch */

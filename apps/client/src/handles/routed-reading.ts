@@ -4,16 +4,18 @@ import { untilAborted } from '@commitlog/runtime';
 import type { LogScope } from '../connection/log-scope.js';
 import type { CommitlogError } from '../errors.js';
 import { aborted, closed, namesPartitions } from '../failures.js';
+import type { Commitlog } from '../public/commitlog.js';
 import type { Reading, ReadOptions } from '../public/reading.js';
 import type { LogRecord, RecordBatch } from '../public/record.js';
-import type { Partitions } from './partitioned-log.js';
+import { findPartitions } from './partitions.js';
 import type { PartitionsReading } from './partitions-reading.js';
 
 export interface RoutedReadingComponents<T> {
   readonly scope: LogScope;
   /** Has not started. */
   readonly plain: Reading<T>;
-  readonly findPartitions: () => Promise<Pick<Partitions<T>, 'readAsOne'>>;
+  /** Returns a handle with the codec of the read. */
+  readonly handleOf: (scope: LogScope) => Commitlog<T>;
 }
 
 type ItemsOf<T, I> = (reading: Reading<T> | PartitionsReading<T>) => AsyncIterable<I>;
@@ -176,13 +178,13 @@ export class RoutedReading<T> implements Reading<T> {
   }
 
   async *#ofPartitions<I>(itemsOf: ItemsOf<T, I>): AsyncGenerator<I, undefined, undefined> {
-    const { scope, findPartitions } = this.#with;
+    const { scope, handleOf } = this.#with;
     try {
       if (scope.isClosed) this.end('disconnected');
       else scope.addReading(this);
-      const found = this.#ending === undefined ? await this.#lookUp(findPartitions()) : undefined;
+      const found = this.#ending === undefined ? await this.#lookUp(findPartitions(scope)) : undefined;
       if (found !== undefined && this.#ending === undefined) {
-        this.#partitions = found.readAsOne(this.#options);
+        this.#partitions = found.read(this.#options, (partition) => handleOf(found.scopeOf(partition)));
         yield* itemsOf(this.#partitions);
       }
       if (this.#ending === 'disconnected') throw closed('the log');
