@@ -5,7 +5,7 @@ import { type Connection, type ConnectionOptions, connectionOf, withConnection }
 import { CommandError } from './errors.js';
 import type { Invocation } from './invocation.js';
 import { nonEmpty } from './kinds.js';
-import { findPartitioned, mayBePartitioned } from './log-lists.js';
+import { findPartitioned } from './log-lists.js';
 import { awaitChange, requireGoing, unlessAborted } from './pause.js';
 
 export interface LogClientOptions extends ConnectionOptions {
@@ -19,15 +19,14 @@ export function withLogFlags(command: Command): Command {
 }
 
 /** Opens a client, which is closed when the operation ends. */
-export type Connect = (settings: Pick<ConnectSettings, 'log' | 'lazy' | 'compression'>) => Promise<Commitlog>;
+type Connect = (settings: Pick<ConnectSettings, 'log' | 'lazy' | 'compression'>) => Promise<Commitlog>;
 
 /** What the name in `--log` stands for. */
 export interface Target {
   readonly name: string;
-  /** A plain log, or the partitions in order. */
-  readonly logs: readonly Commitlog[];
+  readonly log: Commitlog;
   /** Absent for a plain log. */
-  readonly partitioned?: PartitionedLog<Uint8Array>;
+  readonly partitioned?: PartitionedLog<Uint8Array> | undefined;
 }
 
 /** Runs an operation with a log or a partitioned log. */
@@ -41,27 +40,18 @@ export function withTarget(
   );
 }
 
-/** Tries a plain log first, because that works while the catalog has no leader. */
-export async function openTarget(options: LogClientOptions, connect: Connect, signal: AbortSignal): Promise<Target> {
+async function openTarget(options: LogClientOptions, connect: Connect, signal: AbortSignal): Promise<Target> {
   const { log: name, compression = 'none' } = options;
   try {
-    return { name, logs: [await connect({ log: name, compression })] };
+    const log = await connect({ log: name, compression });
+    return { name, log, partitioned: log.foundPartitions };
   } catch (error) {
-    if (!mayBePartitioned(error)) throw error;
-    const client = await connect({ compression, lazy: true });
-    const partitioned = await untilAborted(openPartitioned(client, name, error), signal);
-    return { name, logs: partitioned.partitions, partitioned };
+    if (!hasErrorCode(error, 'PERMISSION_DENIED')) throw error;
+    // A user with the permission for only some partitions may still append their keys.
+    const log = await connect({ log: name, compression, lazy: true });
+    if ((await untilAborted(findPartitioned(log.logs, name), signal)) === undefined) throw error;
+    return { name, log, partitioned: await untilAborted(log.partitioned(name), signal) };
   }
-}
-
-/** @param refusal the error of a call for one log. It is thrown if the name is not partitioned */
-async function openPartitioned(client: Commitlog, name: string, refusal: unknown): Promise<PartitionedLog<Uint8Array>> {
-  if ((await findPartitioned(client.logs, name)) !== undefined) return await client.partitioned(name);
-  if (!hasErrorCode(refusal, 'LOG_NOT_FOUND')) throw refusal;
-  // A rule may name the log instead of its partitions. Then the denial says what is missing.
-  return await client.partitioned(name).catch((error: unknown) => {
-    throw hasErrorCode(error, 'PERMISSION_DENIED') ? error : refusal;
-  });
 }
 
 /**

@@ -1,23 +1,15 @@
+import { partitionName } from '@commitlog/api';
 import { identify } from '@commitlog/backup/internal';
-import type { LogRecord, PartitionedReadOptions, ReadFrom } from '@commitlog/client';
+import type { Commitlog, ReadFrom } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
 import { type Command, Option } from 'commander';
 import { connectionOf, withConnection } from '../connection.js';
 import { CommandError } from '../errors.js';
 import { consumeGroup, type MemberOptions } from '../groups/consume-group.js';
-import { findLetterSource, type LettersRead, mayNameLetters, readLetters } from '../groups/partition-letters.js';
 import type { Invocation } from '../invocation.js';
 import { integer, listOf, nonEmpty } from '../kinds.js';
-import {
-  type Connect,
-  type LogClientOptions,
-  openTarget,
-  type Target,
-  withClient,
-  withConnect,
-  withLogFlags,
-} from '../log-client.js';
-import { mayBePartitioned, partitionNames } from '../log-lists.js';
+import { type LogClientOptions, withClient, withConnect, withLogFlags } from '../log-client.js';
+import { findPartitioned, partitionNames } from '../log-lists.js';
 import { requireGoing } from '../pause.js';
 import { delimiterOption } from '../records/delimiter.js';
 import { type Place, place, readFrom } from '../records/place.js';
@@ -41,15 +33,8 @@ interface TailOptions extends ReadingOptions {
 }
 
 type ReadingFrom = ReadingOptions & { readonly from: ReadFrom };
-type Wanted = Omit<LettersRead, 'source'>;
-type OpenSource = (wanted: Wanted) => Source;
 
-/** A read of one log or of several. */
-interface Source {
-  /** Ends when `onBatch` returns false. Batches name their log if there are several. */
-  read(onBatch: (records: readonly LogRecord<Uint8Array>[], log?: string) => Promise<boolean>): Promise<void>;
-  readonly nextOffset?: () => number | undefined;
-}
+const lettersSuffix = '.dead';
 
 const footer = `
 With --output ndjson, each record is a line { offset, term, timeMs, producerTimeMs, key, headers, value }. Bytes that are not valid UTF-8
@@ -148,51 +133,20 @@ async function consumeAsMember(
 }
 
 function consume(options: ReadingFrom, invocation: Invocation): Promise<void> {
-  return withConnect(connectionOf(options, invocation), invocation, async (connect, signal) =>
-    print(await findSource(options, connect, invocation), options, signal, invocation),
-  );
+  return withConnect(connectionOf(options, invocation), invocation, async (connect, signal) => {
+    const log = await connect({ log: options.log });
+    const parts = await partsOf(log, signal);
+    if (parts !== undefined) refuseOffset(options.from, parts);
+    await print(log, { ...options, isOneLog: parts === undefined }, signal, invocation);
+  });
 }
 
-/** A log, a partitioned log, or the dead letters of a partitioned log. */
-async function findSource(options: ReadingFrom, connect: Connect, { world }: Invocation): Promise<OpenSource> {
-  const signal = world.interruption();
-  try {
-    const target = await openTarget(options, connect, signal);
-    // With `auto-create`, a client also connects to a log that does not exist.
-    if (mayNameLetters(options.log) && target.partitioned === undefined) await identify(target.logs[0]!, signal);
-    return (wanted) => sourceOf(target, wanted, options);
-  } catch (error) {
-    if (!mayNameLetters(options.log) || !mayBePartitioned(error)) throw error;
-    const client = await connect({ lazy: true });
-    const source = await untilAborted(findLetterSource(client, options.log), signal);
-    if (source === undefined) throw error;
-    const names = partitionNames(source).map((name) => `${name}.dead`);
-    refuseOffset(options.from, names);
-    const { clock } = world;
-    return (wanted) => ({ read: (onBatch) => readLetters({ ...wanted, source }, { client, clock, onBatch }) });
-  }
-}
-
-function sourceOf({ logs, partitioned }: Target, wanted: Wanted, { limit }: ReadingOptions): Source {
-  if (partitioned !== undefined) {
-    const names = logs.map(({ name }) => name);
-    refuseOffset(wanted.from, names);
-    return {
-      async read(onBatch) {
-        if (limit === 0) return;
-        for await (const { records, partition } of partitioned.read(wanted as PartitionedReadOptions).batches()) {
-          if (!(await onBatch(records, partitioned.partitions[partition]!.name))) return;
-        }
-      },
-    };
-  }
-  const reading = logs[0]!.read({ ...wanted, ...(limit !== undefined && { limit }) });
-  return {
-    async read(onBatch) {
-      for await (const { records } of reading.batches()) if (!(await onBatch(records))) return;
-    },
-    nextOffset: () => reading.nextOffset,
-  };
+/** The partitions or dead-letter logs that a name stands for; `undefined` for a plain log. */
+async function partsOf(log: Commitlog, signal: AbortSignal): Promise<readonly string[] | undefined> {
+  if (log.foundPartitions !== undefined) return log.foundPartitions.partitions.map(({ name }) => name);
+  if (!log.name.endsWith(lettersSuffix) || !(await identify(log, signal)).isPartitioned) return undefined;
+  const source = await untilAborted(findPartitioned(log.logs, log.name.slice(0, -lettersSuffix.length)), signal);
+  return source && partitionNames(source).map((name) => `${name}${lettersSuffix}`);
 }
 
 /** @throws CommandError `usage` */
@@ -203,35 +157,38 @@ function refuseOffset(from: ReadFrom, logs: readonly string[]): void {
 }
 
 async function print(
-  open: OpenSource,
-  { from, follow = false, limit = Number.POSITIVE_INFINITY, linearizable = false, ...options }: ReadingFrom,
+  log: Commitlog,
+  options: ReadingFrom & { readonly isOneLog: boolean },
   interruption: AbortSignal,
   { world: { out }, format }: Invocation,
 ): Promise<void> {
-  const signal = AbortSignal.any([interruption, out.closed]);
-  const source = open({
+  const { from, follow = false, limit = Number.POSITIVE_INFINITY, linearizable = false, isOneLog } = options;
+  const reading = log.read({
     from,
     follow: follow && limit > 0,
-    signal,
+    signal: AbortSignal.any([interruption, out.closed]),
+    // The batches of several logs take no limit.
+    ...(isOneLog && { limit }),
     ...(linearizable && { consistency: 'linearizable' }),
   });
   const printed = await printerOf(format, options, out);
   out.write(printed.head);
   let left = limit;
   try {
-    await source.read(async (records, log) => {
+    if (limit === 0 && !isOneLog) return;
+    for await (const { records, partition, log: letterLog } of reading.batches()) {
       const shown = records.slice(0, left);
       left -= shown.length;
-      out.write(printed.records(shown, log));
+      out.write(printed.records(shown, letterLog ?? (isOneLog ? undefined : partitionName(log.name, partition!))));
       await out.drained();
-      return left > 0 && !out.isClosed;
-    });
+      if (left === 0 || out.isClosed) break;
+    }
   } catch (error) {
     if (out.isClosed) return;
     requireGoing(interruption);
     throw error;
   } finally {
     // Complete the JSON, also after an error.
-    if (!out.isClosed) out.write(printed.tail(source.nextOffset?.()));
+    if (!out.isClosed) out.write(printed.tail(isOneLog ? reading.nextOffset : undefined));
   }
 }

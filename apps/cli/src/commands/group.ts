@@ -3,7 +3,6 @@ import type { Command } from 'commander';
 import { confirmName } from '../confirmation.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
 import { statusText } from '../groups/log-status.js';
-import { expandLetters } from '../groups/partition-letters.js';
 import { replay } from '../groups/replay.js';
 import { warnOfPendingLetters } from '../groups/reset-warning.js';
 import type { Invocation } from '../invocation.js';
@@ -69,10 +68,9 @@ export function groupCommands(parent: Command, invocation: Invocation): void {
       'after',
       "\nExamples:\n  commitlog group reset billing --to start --dry-run\n  commitlog group reset billing --to 15min --log 'orders/*'",
     )
-    .action((name: string, { to, log = [], dryRun = false, ...options }: ResetOptions) =>
+    .action((name: string, { to, log: logs = [], dryRun = false, ...options }: ResetOptions) =>
       (dryRun ? withRequests : withChange)(options, invocation, async (client) => {
         const where = readFrom(to, invocation.world.clock.wallMs());
-        const logs = (await Promise.all(log.map((each) => expandLetters(client, each)))).flat();
         const moved = await client.groups.reset(name, { to: where, logs, dryRun });
         printMoved(moved, { name, dryRun }, invocation);
         await warnOfPendingLetters(client.groups, { group: name, moved }, invocation);

@@ -1,3 +1,4 @@
+import { ApiError } from '@commitlog/api';
 import type { Commitlog } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
 import type { Command } from 'commander';
@@ -52,6 +53,7 @@ async function importDirectory(dir: string, options: ImportOptions, invocation: 
     throw new CommandError('wrong-file', `${source.dir}: there are no records to import`, { path: source.dir });
   await withConnect(connectionOf(options, invocation), invocation, async (connect, signal) => {
     const log = await connect({ log: options.log });
+    requireOneLog(log);
     const imported = await append(source, { log, signal, progress, records }, options).finally(() => progress.end());
     const { appended, found } = imported;
     const isWhole = appended + found === records;
@@ -63,6 +65,14 @@ async function importDirectory(dir: string, options: ImportOptions, invocation: 
     print({ json, text });
     if (!isWhole) invocation.status = exitStatus.interrupted;
   });
+}
+
+/** The records have no keys, so several partitions would not keep their order. */
+function requireOneLog({ name, foundPartitions }: Commitlog): void {
+  if (foundPartitions === undefined) return;
+  const { partitions } = foundPartitions;
+  const message = `"${name}" has the partitions "${partitions[0]!.name}" to "${partitions.at(-1)!.name}", and an import needs one log: name a partition in --log`;
+  throw new ApiError('LOG_NOT_FOUND', message);
 }
 
 /** Reads all records once, so that a damaged directory is refused before anything is appended. */

@@ -118,8 +118,8 @@ function isNull(value: Buffer): boolean {
 }
 
 /** @returns `undefined` if that is unknown */
-async function isCompacted(target: Target): Promise<boolean | undefined> {
-  const { name, logs } = target.logs[0]!;
+async function isCompacted({ log: client, partitioned }: Target): Promise<boolean | undefined> {
+  const { name, logs } = partitioned?.partitions[0] ?? client;
   // The records are in the log, also if the catalog does not answer.
   const log = await findLog(logs, name).catch(() => undefined);
   return log && log.compaction !== undefined;

@@ -24,9 +24,9 @@ export class InputProducer {
   #earlierStep: Promise<unknown> = Promise.resolve();
   #bytesInStep = 0;
 
-  constructor(settings: ProducerSettings, { logs, partitioned }: Target) {
+  constructor(settings: ProducerSettings, { log, partitioned }: Target) {
     this.partitioned = partitioned?.bareProducer(settings);
-    this.#producer = this.partitioned?.producer ?? logs[0]!.producer(settings);
+    this.#producer = this.partitioned?.producer ?? log.producer(settings);
   }
 
   /** Resolves when there is room for a record. Rejects if the producer has failed. */

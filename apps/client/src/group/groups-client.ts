@@ -12,6 +12,7 @@ import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition }
 import type { LogScope } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
+import { expandLetters } from '../logs/partition-letters.js';
 import { describePartitioned } from '../logs/partitions-client.js';
 import type {
   GroupDetails,
@@ -110,9 +111,10 @@ export class GroupsClient implements Groups {
     this.#scope.components.unknownOptions?.check('groups.reset', options);
     const { to, logs = [], dryRun = false } = options;
     const names = typeof logs === 'string' ? [logs] : [...logs];
-    const request = { group: named(name), logs: names, to: wireFrom(to, 'to'), isDryRun: dryRun };
+    const request = { group: named(name), to: wireFrom(to, 'to'), isDryRun: dryRun };
+    const expanded = (await Promise.all(names.map((each) => expandLetters(this.#scope, each)))).flat();
     const { logs: moved } = await this.#call(
-      (client, how, condition) => client.resetGroup({ ...request, ...condition }, how),
+      (client, how, condition) => client.resetGroup({ ...request, logs: expanded, ...condition }, how),
       { readCondition: (how) => this.#unchanged(how) },
     );
     return moved.map(({ log, oldCursor, newCursor, repeated }) => ({

@@ -16,6 +16,7 @@ import { TransactionsClient } from '../group/transactions-client.js';
 import { named } from '../logs/log-messages.js';
 import { LogsClient } from '../logs/logs-client.js';
 import { withNullWarning } from '../logs/null-values.js';
+import { findLetters, mayNameLetters } from '../logs/partition-letters.js';
 import { createPartitioned, openPartitioned } from '../logs/partitions-client.js';
 import { QuotasClient } from '../logs/quotas-client.js';
 import { type Codec, requireCodec } from '../public/codec.js';
@@ -76,6 +77,7 @@ const tableBytesMaxDefault = 256 * 1024 * 1024;
 
 /** A log with values of one type. Several handles may share their connections. */
 export class LogHandle<T> implements Commitlog<T> {
+  declare foundPartitions?: PartitionedLog<T>;
   readonly #scope: LogScope;
   readonly #codec: Codec<T>;
   /** The codec for appends to this log. */
@@ -85,6 +87,21 @@ export class LogHandle<T> implements Commitlog<T> {
     this.#scope = scope;
     this.#codec = codec;
     this.#encoder = withNullWarning(codec, scope.init.log, scope);
+  }
+
+  /**
+   * Finds a server, and checks that the name stands for a log, partitions or their dead letters.
+   *
+   * @throws CommitlogError `UNAVAILABLE`, `LOG_NOT_FOUND`, `PERMISSION_DENIED`, `UNAUTHENTICATED`
+   */
+  async connect(): Promise<void> {
+    const scope = this.#scope;
+    try {
+      await scope.connect();
+    } catch (error) {
+      if (namesPartitions(error)) this.foundPartitions = await this.partitioned(this.name);
+      else if (!mayNameLetters(scope, error) || (await findLetters(scope, this.name)) === undefined) throw error;
+    }
   }
 
   get name(): string {
@@ -149,8 +166,9 @@ export class LogHandle<T> implements Commitlog<T> {
       requireAppendOptions(options);
       const { components } = this.#scope;
       components.unknownOptions?.check('delete', options);
-      // A program that has named its log in `connect` means a key.
-      if (typeof key === 'string' && this.name === 'default') warnOfMisplacedName('delete', key, this.#scope);
+      // A program that passes options, or has named its log in `connect`, means a key.
+      const mayMeanLog = this.name === 'default' && typeof key === 'string' && Object.keys(options).length === 0;
+      if (mayMeanLog) warnOfMisplacedName('delete', key, this.#scope);
       const { headers, producerTimeMs, expectedOffset, signal } = options;
       const record = tombstoneOf({ key, headers, producerTimeMs }, components.clock.wallMs());
       return this.#router().append(record, expectedOffset, signal);

@@ -1,5 +1,4 @@
-import { awaitedAncestors, type PartitionProgress } from '@commitlog/api/client';
-import type { OpenPartitions } from '../logs/partitions-client.js';
+import { awaitedAncestors, type PartitionLayout, type PartitionProgress } from '@commitlog/api/client';
 
 /** Decides when a read begins each partition, so that it returns the records of a key in order. */
 export class PartitionOrder {
@@ -13,7 +12,7 @@ export class PartitionOrder {
   }
 
   /** @param passedOffsets by partition: the records before it are returned, or not wanted */
-  update({ partitioning, generationEnds }: OpenPartitions, passedOffsets: readonly number[]): void {
+  update({ partitioning, generationEnds }: PartitionLayout, passedOffsets: readonly number[]): void {
     for (; this.#count < partitioning.count; this.#count += 1) this.#waiting.push(this.#count);
     const progressIn = (index: number): PartitionProgress => ({
       offset: passedOffsets[index] ?? 0,

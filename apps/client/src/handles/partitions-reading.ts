@@ -1,7 +1,9 @@
+import type { PartitionLayout } from '@commitlog/api/client';
 import { type Clock, sleep, untilAborted } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { aborted, invalid, missingRuleText } from '../failures.js';
 import type { PartitionWatch } from '../logs/partition-watch.js';
+import type { OpenPartitions } from '../logs/partitions-client.js';
 import type {
   InPartition,
   PartitionedReading,
@@ -25,8 +27,14 @@ interface PartitionsReadingInit {
   readonly signal: AbortSignal | undefined;
 }
 
+type Place = InPartition & Pick<RecordBatch<unknown>, 'log'>;
+
 export interface PartitionsReadingComponents<T> {
-  readonly watch: Pick<PartitionWatch, 'current' | 'tryRefresh' | 'refresh' | 'follow'>;
+  readonly watch: Pick<PartitionWatch, 'tryRefresh' | 'refresh' | 'follow'> & {
+    readonly current: PartitionLayout & Pick<OpenPartitions, 'partitioned'> & { readonly logs: readonly unknown[] };
+  };
+  /** Only for dead letters, which not every partition has: where the read with a number belongs. */
+  readonly placeOf?: (index: number) => Place;
   /**
    * Returns a read that has not started.
    *
@@ -74,7 +82,7 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
 
   /** The read of the only partition, if there is just one. */
   get only(): Reading<T> | undefined {
-    return this.#readings.length === 1 ? this.#readings[0] : undefined;
+    return this.#readings.length === 1 && this.#with.placeOf === undefined ? this.#readings[0] : undefined;
   }
 
   /** Of all partitions together, once each has reported its own. */
@@ -88,7 +96,7 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
   }
 
   get logClosed(): boolean {
-    return this.#readings.every(({ logClosed }) => logClosed);
+    return this.#readings.length > 0 && this.#readings.every(({ logClosed }) => logClosed);
   }
 
   get saveError(): CommitlogError | undefined {
@@ -142,6 +150,9 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
     itemsOf: (reading: Reading<T>) => AsyncIterable<I>,
   ): AsyncGenerator<I & InPartition, undefined, undefined> {
     const { name, follow, isFromEnd, limit = Number.POSITIVE_INFINITY, signal } = this.#init;
+    const { placeOf } = this.#with;
+    // Letters are few, and one log after the other is easier to follow.
+    const atOnce = placeOf === undefined ? openMax : 1;
     /** At most one answer for each partition, in the order of their arrival. */
     const answers: { readonly partition: number; readonly next: Promise<IteratorResult<I>> }[] = [];
     const sources: AsyncIterator<I>[] = [];
@@ -168,23 +179,25 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
       if (follow && isFromEnd) for (const partition of this.#readings.keys()) early.set(partition, nextOf(partition));
       for (let open = 0, count = 0; count < limit && this.#closing === undefined; ) {
         const { ready } = this.#order;
-        for (; ready.length > 0 && (follow || open < openMax); open += 1) ask(ready.shift()!);
+        for (; ready.length > 0 && (follow || open < atOnce); open += 1) ask(ready.shift()!);
         if (this.#failure !== undefined) throw this.#failure;
         if (open === 0 && this.#order.isWaiting) throw endedEarly(name);
-        if (open === 0 && isConfirmed) break;
-        if (open === 0) {
+        const awaitsFirstLog = follow && this.#readings.length === 0;
+        if (open === 0 && !awaitsFirstLog) {
+          if (isConfirmed) break;
           await this.#unlessAborted(this.#confirm());
           sources.length = 0;
           isConfirmed = true;
           continue;
         }
         if (answers.length === 0) {
-          await this.#changes.next();
+          await (awaitsFirstLog ? this.#unlessAborted(this.#changes.next()) : this.#changes.next());
           continue;
         }
         if (signal?.aborted) throw aborted(signal);
         const { partition, next } = answers.shift()!;
-        const { done, value } = await next.catch((cause: CommitlogError) => this.#failed(partition, cause));
+        const place = placeOf?.(partition) ?? { partition };
+        const { done, value } = await next.catch((cause: CommitlogError) => this.#failed(place.partition, cause));
         if (done) {
           open -= 1;
           this.#passedOffsets[partition] = this.#readings[partition]!.passedOffset ?? 0;
@@ -193,7 +206,7 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
         }
         this.#heldRecords -= recordsIn(value);
         count += recordsIn(value);
-        yield inPartition(value, partition);
+        yield inPartition(value, place);
         // Only now, because a cursor moves past an item when the next one is asked for.
         ask(partition);
       }
@@ -280,7 +293,7 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
   }
 }
 
-/** The options for the read of one partition. @param isNew all its records are newer than the read */
+/** The options for one partition. @param isNew all its records are newer than the read */
 export function partOptions(options: PartitionedReadOptions, isNew: boolean): ReadOptions {
   const { from, signal } = options;
   return {
@@ -296,10 +309,11 @@ function recordsIn(item: Partial<RecordBatch<unknown>>): number {
   return item.records?.length ?? 1;
 }
 
-function inPartition<I extends Partial<RecordBatch<unknown>>>(item: I, partition: number): I & InPartition {
-  if (item.records !== undefined)
-    for (const record of item.records) (record as { partition?: number }).partition = partition;
-  return Object.assign(item, { partition });
+function inPartition<I extends Partial<RecordBatch<unknown>>>(item: I, place: Place): I & InPartition {
+  const { partition } = place;
+  if (item.records === undefined) return Object.assign(item, { partition });
+  for (const record of item.records) (record as { partition?: number }).partition = partition;
+  return Object.assign(item, place);
 }
 
 function endedEarly(name: string): CommitlogError {

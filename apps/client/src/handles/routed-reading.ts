@@ -3,12 +3,13 @@ import type { CompactionView } from '@commitlog/record';
 import { untilAborted } from '@commitlog/runtime';
 import type { LogScope } from '../connection/log-scope.js';
 import type { CommitlogError } from '../errors.js';
-import { aborted, closed, namesPartitions } from '../failures.js';
+import { aborted, closed, invalidCall, namesPartitions } from '../failures.js';
+import { findLetters, mayNameLetters, type PartitionLetters } from '../logs/partition-letters.js';
 import type { Commitlog } from '../public/commitlog.js';
-import type { Reading, ReadOptions } from '../public/reading.js';
+import type { PartitionedReadOptions, Reading, ReadOptions } from '../public/reading.js';
 import type { LogRecord, RecordBatch } from '../public/record.js';
 import { findPartitions } from './partitions.js';
-import type { PartitionsReading } from './partitions-reading.js';
+import { PartitionsReading, partOptions } from './partitions-reading.js';
 
 export interface RoutedReadingComponents<T> {
   readonly scope: LogScope;
@@ -20,7 +21,10 @@ export interface RoutedReadingComponents<T> {
 
 type ItemsOf<T, I> = (reading: Reading<T> | PartitionsReading<T>) => AsyncIterable<I>;
 
-/** The read of a handle: that of a plain log, unless the first answer shows partitions. */
+/**
+ * The read of a handle: that of a plain log, unless the first answer shows that its name stands for
+ * partitions, or for their dead letters.
+ */
 export class RoutedReading<T> implements Reading<T> {
   readonly #options: ReadOptions;
   readonly #with: RoutedReadingComponents<T>;
@@ -127,9 +131,13 @@ export class RoutedReading<T> implements Reading<T> {
     let chosen: Promise<void> | undefined;
     let isPlain = false;
     const choose = async (): Promise<void> => {
-      if (!(await this.#isCursorOfPartitions())) first = source.next();
-      if (first !== undefined && !(await this.#showsPartitions(first))) return;
-      source = this.#ofPartitions(itemsOf);
+      let refusal = await this.#refusalOfCursor();
+      if (refusal === undefined) {
+        first = source.next();
+        refusal = await this.#refusalOf(first);
+      }
+      if (refusal === undefined) return;
+      source = this.#ofPartitions(itemsOf, refusal);
       first = undefined;
     };
     // The calls that have waited for the choice run in their order, before any caller continues.
@@ -157,34 +165,46 @@ export class RoutedReading<T> implements Reading<T> {
     return iterator;
   }
 
-  /** A cursor must know this in advance, because it joins its group before it reads. */
-  async #isCursorOfPartitions(): Promise<boolean> {
+  /** A cursor must know of partitions in advance, because it joins its group before it reads. */
+  async #refusalOfCursor(): Promise<Error | undefined> {
     const { scope, plain } = this.#with;
-    if (this.#options.cursor === undefined || !scope.mayHavePartitions || scope.isClosed) return false;
+    if (this.#options.cursor === undefined || !scope.mayHavePartitions || scope.isClosed) return undefined;
     const { directory } = scope;
     // The read itself reports an aborted signal.
     await this.#lookUp(directory.refresh()).catch(() => {});
-    if (!namesPartitions(directory.refusal)) return false;
+    const { refusal } = directory;
+    // The cursor of a plain log waits until that log exists, or reports why it cannot.
+    const letters =
+      this.#mayNameLetters(refusal) && (await this.#lookUp(findLetters(scope, scope.init.log)).catch(() => false));
+    if (!namesPartitions(refusal) && !letters) return undefined;
     await plain.close();
-    return true;
+    return refusal;
   }
 
-  /** A read that has already seen a plain log must not continue in another one with its name. */
-  #showsPartitions(first: Promise<unknown>): Promise<boolean> {
+  /** The error of the first item, if it shows that the name may stand for several logs. */
+  #refusalOf(first: Promise<unknown>): Promise<Error | undefined> {
     return first.then(
-      () => false,
-      (error: unknown) => namesPartitions(error) && this.#with.plain.lag === undefined,
+      () => undefined,
+      (error: Error) => {
+        // A read that has already seen a plain log must not continue in another one with its name.
+        if (this.#with.plain.lag !== undefined) return undefined;
+        return namesPartitions(error) || this.#mayNameLetters(error) ? error : undefined;
+      },
     );
   }
 
-  async *#ofPartitions<I>(itemsOf: ItemsOf<T, I>): AsyncGenerator<I, undefined, undefined> {
-    const { scope, handleOf } = this.#with;
+  #mayNameLetters(refusal: unknown): boolean {
+    return this.#options.logId === undefined && mayNameLetters(this.#with.scope, refusal);
+  }
+
+  async *#ofPartitions<I>(itemsOf: ItemsOf<T, I>, refusal: Error): AsyncGenerator<I, undefined, undefined> {
+    const { scope } = this.#with;
     try {
       if (scope.isClosed) this.end('disconnected');
       else scope.addReading(this);
-      const found = this.#ending === undefined ? await this.#lookUp(findPartitions(scope)) : undefined;
-      if (found !== undefined && this.#ending === undefined) {
-        this.#partitions = found.read(this.#options, (partition) => handleOf(found.scopeOf(partition)));
+      const read = this.#ending === undefined ? await this.#lookUp(this.#find(refusal)) : undefined;
+      if (read !== undefined && this.#ending === undefined) {
+        this.#partitions = read();
         yield* itemsOf(this.#partitions);
       }
       if (this.#ending === 'disconnected') throw closed('the log');
@@ -192,6 +212,37 @@ export class RoutedReading<T> implements Reading<T> {
       await this.close();
     }
     return undefined;
+  }
+
+  /** @returns a function that opens the read of the logs behind the name */
+  async #find(refusal: Error): Promise<() => PartitionsReading<T>> {
+    const { scope, handleOf } = this.#with;
+    if (namesPartitions(refusal)) {
+      const partitions = await findPartitions(scope);
+      return () => partitions.read(this.#options, (partition) => handleOf(partitions.scopeOf(partition)));
+    }
+    const letters = await findLetters(scope, scope.init.log);
+    if (letters === undefined) throw refusal;
+    return () => this.#readLetters(letters);
+  }
+
+  #readLetters(watch: PartitionLetters): PartitionsReading<T> {
+    const { scope, handleOf } = this.#with;
+    const name = scope.init.log;
+    if ('offset' in Object(this.#options.from)) {
+      throw invalidCall(
+        `from.offset: expected one log, but "${name}" stands for the dead letters of all partitions, each with its own offsets. Start at a time, or read those of one partition`,
+      );
+    }
+    const options = this.#options as PartitionedReadOptions;
+    const { logs } = watch.current;
+    return new PartitionsReading(name, options, {
+      watch,
+      placeOf: (at) => ({ partition: logs[at]!.partition, log: logs[at]!.log }),
+      read: (at, isNew) =>
+        handleOf(scope.of(logs[at]!.log)).read({ ...partOptions(options, isNew), logId: logs[at]!.id }),
+      clock: scope.components.backgroundClock,
+    });
   }
 
   /** @returns `undefined` if the read is ended first */

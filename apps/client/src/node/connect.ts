@@ -96,14 +96,15 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
       onClosed: close,
     },
   );
+  const client = new LogHandle<T>(scope, codec);
   try {
     // A client that names no log may have grants only for others than `default`.
-    if (!lazy) await (settings.log === undefined ? scope.connections.reach(scope.directory) : scope.connect());
+    if (!lazy) await (settings.log === undefined ? scope.connections.reach(scope.directory) : client.connect());
   } catch (error) {
     await scope.close();
     throw error;
   }
-  return new LogHandle<T>(scope, codec);
+  return client;
 }
 
 const mebibyte = 1024 * 1024;

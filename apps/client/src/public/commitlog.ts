@@ -67,6 +67,9 @@ export interface Commitlog<T = Uint8Array> {
   /** The servers of the cluster, and the current leader. */
   readonly cluster: Cluster;
 
+  /** @internal Set if `connect` has found partitions behind the name of its log. */
+  readonly foundPartitions?: PartitionedLog<T>;
+
   /** @internal Asks for the id of the cluster. The first releases do not send one. */
   clusterId(): Promise<string | undefined>;
 
@@ -154,7 +157,8 @@ export interface Commitlog<T = Uint8Array> {
    * If the log has partitions, appends go to that of their key, reads return all of them, and
    * results have `partition`. With several, only records with the same key keep their order. Calls
    * that need one total order then fail with `INVALID_ARGUMENT`: `expectedOffset`, an offset
-   * without its partition, and `appendBatch` with different keys.
+   * without its partition, and `appendBatch` with different keys. A read of `orders.dead` returns
+   * the dead letters of all partitions of `orders`.
    *
    * The results for one name share their state, so closing one closes the others. The log from
    * {@link connect} is separate even with this name: concurrent appends to the two have no order.

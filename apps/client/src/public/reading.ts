@@ -161,7 +161,7 @@ export interface Reading<T> extends AsyncIterable<LogRecord<T>> {
   /** @internal Whether transactions have written to the log recently. */
   readonly hasTransactions?: boolean | undefined;
 
-  /** @internal Whether the first response has shown that the name is that of a partitioned log. */
+  /** @internal Whether the first response has shown that the name stands for several logs. */
   readonly isPartitioned?: boolean;
 
   /** Ends the read. A pending `next()` resolves as done. */

@@ -141,6 +141,8 @@ export interface RecordBatch<T> extends BatchPlace {
   readonly records: readonly LogRecord<T>[];
   /** As in {@link LogRecord}. */
   readonly partition?: number;
+  /** @internal Only for the dead letters of a partitioned log: the log that has the batch. */
+  readonly log?: string;
   /** Offset of the first record. */
   readonly firstOffset: number;
   /** Offset after the last record. */

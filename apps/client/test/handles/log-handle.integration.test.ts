@@ -210,3 +210,75 @@ test("the client warns once if a call begins with a log's name", async () => {
     ['append', 'read', 'delete'].map((call) => expect.stringContaining(`client.log('orders').${call}(`)),
   );
 });
+
+test('connect takes the name of a partitioned log, and close waits for its appends', async () => {
+  const { name } = await newLog(3);
+  const to = { servers: cluster.addresses, insecure: true, codec: text() };
+  const log = await connect({ ...to, log: name });
+  await log.append('first', { key: 'a' });
+  expect(await all(log.read())).toMatchObject([{ value: 'first' }]);
+  const other = await connect({ ...to, log: name });
+  const appends = [log, other].flatMap((each) => keys.map((key) => each.append(key, { key })));
+  await Promise.all([log.close(), other.close(), ...appends]);
+  expect(await all(client.log(name).read())).toHaveLength(13);
+  await expect(connect({ ...to, log: `${name}x` })).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+});
+
+test('one name reads the dead letters of all partitions', async () => {
+  const { name } = await newLog(3);
+  await using letters = await connect({
+    servers: cluster.addresses,
+    insecure: true,
+    codec: text(),
+    log: `${name}.dead`,
+  });
+  expect(await all(letters.read())).toEqual([]);
+  const followed = all(letters.read({ follow: true, limit: 2 }));
+  const consumer = client.consumer({ group: name, logs: name, maxAttempts: 1, on: { error() {}, deadLetter() {} } });
+  const running = consumer.run(() => Promise.reject(new Error('declined')));
+  for (const partition of [0, 2]) await client.log(`${name}/${partition}`).append(`from ${partition}`);
+  expect(await followed).toHaveLength(2);
+  await Promise.all([consumer.close(), running]);
+
+  const expected = [0, 2].map((partition) => ({ partition, offset: 0, value: `from ${partition}` }));
+  expect(await all(client.log(`${name}.dead`).read())).toMatchObject(expected);
+  expect(await all(letters.read({ cursor: `${name}-audit` }))).toMatchObject(expected);
+  expect(await all(letters.read({ cursor: `${name}-audit` }))).toEqual([]);
+  expect(await client.groups.reset(`${name}-audit`, { to: 'start', logs: [letters.name] })).toHaveLength(2);
+  await expect(all(letters.read({ from: { offset: 0 } }))).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
+  await expect(letters.get(0)).rejects.toThrow(`"${name}/0.dead"`);
+  await expect(all(client.log('missing.dead').read())).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+});
+
+test.each(['signal', 'client'])('a read that waits for the first dead letter ends with its %s', async (kind) => {
+  const { name } = await newLog(2);
+  await using other = await open();
+  const abort = new AbortController();
+  const reading = other.log(`${name}.dead`).read({ follow: true, signal: abort.signal });
+  const ended = all(reading).catch((error: unknown) => error);
+  await expect.poll(() => reading.caughtUp, { timeout: 60_000 }).toBe(true);
+  await (kind === 'signal' ? abort.abort() : other.close());
+  expect(await ended).toMatchObject({ code: kind === 'signal' ? 'ABORTED' : 'CLOSED' });
+});
+
+test.each(['before', 'after'])('a producer stays closed with its handle, %s it has found partitions', async (when) => {
+  const log = await newLog(2);
+  const producer = log.producer();
+  const appended = producer.append('a');
+  if (when === 'after') await appended;
+  const closing = log.close();
+  await appended;
+  await expect(producer.append('late')).rejects.toMatchObject({ code: 'CLOSED' });
+  await closing;
+  expect(await all(client.log(log.name).read())).toMatchObject([{ value: 'a' }]);
+});
+
+test('a copied tombstone deletes its key from every partition, also through client.partitioned', async () => {
+  const source = await newLog(undefined, true);
+  const tombstone = await source.get(await source.delete('a'));
+  const log = await newLog(2, true);
+  const stray = client.log(`${log.name}/0`);
+  await stray.append('stray', { key: 'a' });
+  await (await client.partitioned(log.name)).append(tombstone.value, tombstone);
+  expect((await stray.get(1)).isTombstone).toBe(true);
+});

@@ -15,6 +15,7 @@ const comparedCharactersMax = 64;
 const namedMax = 3;
 /** Maximum number of wrong characters in a name. */
 const mistakesMax = 3;
+const lettersSuffix = '.dead';
 const restoreText = 'its restore from a backup is not finished';
 
 /**
@@ -40,6 +41,13 @@ export async function missingLog(
   }
   if (catalog !== undefined && (await mayBePartitioned(name, mayUse, catalog))) {
     const hint = `if it is a partitioned log, ${adoptionText(name)}. Until then, use one partition, such as "${partitionName(name, 0)}". A consumer group reads all of them as "${name}/*"`;
+    return notFound(`there is no log "${name}": ${hint}`);
+  }
+  const source = name.endsWith(lettersSuffix) ? name.slice(0, -lettersSuffix.length) : '';
+  const mayKnowSource = source !== '' && [name, partitionName(source, 0)].some((each) => mayUse(each, anyAction));
+  if (mayKnowSource && (await catalog?.partitioned.find(source))) {
+    // A new log would hide those letters from every read of this name.
+    const hint = `each partition of "${source}" has its own dead-letter log, such as "${partitionName(source, 0)}${lettersSuffix}". A read of "${name}" returns the letters of all, but this call needs one log`;
     return notFound(`there is no log "${name}": ${hint}`);
   }
   const names = catalog === undefined ? [defaultLog] : await namesNear(name, catalog);

@@ -34,3 +34,15 @@ test('advises to undelete a deleted partition, if the caller may know of it', as
   expect(await messageOf('orders/10', false)).toBe('there is no log "orders/10"');
   expect(await messageOf('orders/11', true)).not.toContain('undelete');
 });
+
+test('does not advise creating a log that would hide the dead letters of partitions', async () => {
+  const system = await TestSystem.open('letters');
+  await system.result(system.catalog.partitioned.open('orders', { count: 2 }));
+  const messageOf = async (name: string, isAllowed: boolean): Promise<string> =>
+    (await system.result(missingLog(name, { mayUse: () => isAllowed, timesForwarded: 0 }, system.catalog))).message;
+
+  expect(await messageOf('orders.dead', true)).toContain('"orders/0.dead"');
+  expect(await messageOf('orders.dead', true)).not.toContain('log create');
+  expect(await messageOf('orders.dead', false)).toBe('there is no log "orders.dead"');
+  expect(await messageOf('bills.dead', true)).toContain('log create bills.dead');
+});

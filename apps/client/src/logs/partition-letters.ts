@@ -1,0 +1,93 @@
+import type { PartitionLayout } from '@commitlog/api/client';
+import { hasErrorCode, sleep } from '@commitlog/runtime';
+import type { LogScope } from '../connection/log-scope.js';
+import type { LogDescription } from '../public/logs.js';
+import { findLog } from './log-lookup.js';
+import { LogsClient } from './logs-client.js';
+import type { Following } from './partition-watch.js';
+
+/*
+ * Each partition of `orders` has its own dead-letter log, from its first letter on. Unless a log
+ * has the name `orders.dead`, that name stands for all of them.
+ */
+
+const suffix = '.dead';
+/** Interval at which a read with `follow` looks for new dead-letter logs. */
+const listEveryMs = 1000;
+
+/** The dead-letter log of one partition. */
+interface LetterLog {
+  readonly log: string;
+  readonly id: string;
+  readonly partition: number;
+}
+
+/** Whether a server refuses a call for one log in this way, if its name stands for several. */
+export function mayNameLetters({ init }: LogScope, refusal: unknown): boolean {
+  return init.log.endsWith(suffix) && hasErrorCode(refusal, 'LOG_NOT_FOUND', 'PERMISSION_DENIED');
+}
+
+/** @returns `undefined` unless the part before the suffix is the name of a partitioned log */
+export async function findLetters({ first }: LogScope, lettersName: string): Promise<PartitionLetters | undefined> {
+  const name = lettersName.slice(0, -suffix.length);
+  // The log with exactly this name comes first.
+  for await (const source of new LogsClient(first).list({ prefix: name, partitioned: true })) {
+    if (source.name !== name) break;
+    const letters = new PartitionLetters(source, first);
+    await letters.refresh();
+    return letters;
+  }
+  return undefined;
+}
+
+/** The dead-letter logs that a name stands for. Without any, or if a log has it, only that name. */
+export async function expandLetters(scope: LogScope, name: string): Promise<readonly string[]> {
+  const letters = typeof name === 'string' && name.endsWith(suffix) ? await findLetters(scope, name) : undefined;
+  const logs = letters?.current.logs ?? [];
+  return logs.length === 0 || (await findLog(scope, name)) !== undefined ? [name] : logs.map(({ log }) => log);
+}
+
+/** Finds the dead-letter logs of a partitioned log, as a `PartitionWatch` finds partitions. */
+export class PartitionLetters {
+  readonly #source: LogDescription;
+  readonly #client: LogScope;
+  /** In the order in which they were found. */
+  readonly #logs: LetterLog[] = [];
+
+  constructor(source: LogDescription, client: LogScope) {
+    this.#source = source;
+    this.#client = client;
+  }
+
+  /** No log waits for another, so they look like partitions that have never grown. */
+  get current(): PartitionLayout & { readonly logs: readonly LetterLog[] } {
+    return { logs: this.#logs, partitioning: { count: this.#logs.length, hash: 'crc32' }, generationEnds: [] };
+  }
+
+  /** A read begins right after {@link findLetters}, so the list is current. */
+  async tryRefresh(): Promise<boolean> {
+    return true;
+  }
+
+  async refresh(): Promise<void> {
+    const listed: LogDescription[] = [];
+    for await (const log of new LogsClient(this.#client).list({ prefix: `${this.#source.name}/` })) listed.push(log);
+    const places = new Map(listed.map(({ id, partition }) => [id, partition]));
+    const known = new Set(this.#logs.map(({ id }) => id));
+    for (const { name, id, deadLettersOf } of listed) {
+      const place = deadLettersOf === undefined ? undefined : places.get(deadLettersOf);
+      if (place?.id === this.#source.id && !known.has(id)) this.#logs.push({ log: name, id, partition: place.index });
+    }
+  }
+
+  /** Lists the logs until the signal is aborted. */
+  async follow({ signal, onChange }: Following): Promise<void> {
+    for (;;) {
+      // Without a letter so far, no read of a log keeps the process alive.
+      await sleep(listEveryMs, this.#client.components.clock, signal);
+      if (signal.aborted) return;
+      await this.refresh();
+      onChange();
+    }
+  }
+}
