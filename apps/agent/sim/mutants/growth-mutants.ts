@@ -9,7 +9,7 @@ export const growthMutants: readonly Mutant[] = [
     trap: 'a stored batch is refused when it is sent again, and is appended to the new partition',
     patches: [
       {
-        file: 'packages/replicated-log/src/append/appender.ts',
+        file: 'packages/replicated-log/src/append/append-rules.ts',
         find: 'sizeRefusalOf(log, batch)) : undefined;',
         replace: 'sizeRefusalOf(log, batch)) : wanted.refusalIfNew;',
       },

@@ -291,7 +291,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a shared group accepts appends to a log that moves out of it',
     patches: [
       {
-        file: 'packages/replicated-log/src/append/appender.ts',
+        file: 'packages/replicated-log/src/append/append-rules.ts',
         find: "if (log.isFrozen?.() === true) return { kind: 'refuse', error: frozen() };",
         replace: '',
       },

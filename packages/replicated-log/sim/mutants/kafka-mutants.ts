@@ -92,7 +92,7 @@ export const kafkaMutants: readonly Mutant[] = [
     'registration-not-proposed',
     'the first batch is appended without its registration',
     'replicated-log/src/append/appender.ts',
-    'if (first !== undefined) accept(',
-    'if (false) accept(',
+    'if (first !== undefined) addTo(',
+    'if (false) addTo(',
   ),
 ];

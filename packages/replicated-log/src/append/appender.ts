@@ -1,37 +1,18 @@
 import type { MemberId, ProposalOutcome, RaftGroup, Role, Term } from '@commitlog/raft';
-import { indexOf, plainLengthOf, producerIdOf } from '@commitlog/record';
+import { indexOf } from '@commitlog/record';
 import type { BatchFormat } from '../entries/batch-format.js';
-import { encodeExpiry, encodeMetadata, encodeRegistration, encodeTrim, type Trim } from '../entries/control-batches.js';
-import { closed, frozen, metadataMismatch, notLeader, outcomeError, ReplicatedLogError, removed } from '../errors.js';
-import { type Expiry, producersGranted } from '../producers/expiry.js';
-import { isShared, type ProducerOwner, type Registration } from '../producers/producer.js';
+import { encodeExpiry, encodeMetadata, encodeRegistration, encodeTrim } from '../entries/control-batches.js';
+import { closed, notLeader, outcomeError, ReplicatedLogError } from '../errors.js';
+import type { ProducerOwner, Registration } from '../producers/producer.js';
 import type { Go, Wait } from '../space/admission.js';
 import type { LogState } from '../state/log-state.js';
-import { encodeMarker, type Marker, type StoredMarker } from '../transactions/marker.js';
+import { encodeMarker, type StoredMarker } from '../transactions/marker.js';
 import type { ChainLink } from './append-chain.js';
+import { judgeAppend, linkOf, type Wanted } from './append-rules.js';
 import { type BatchPosition, InFlight } from './in-flight.js';
-import type { BatchTerms, Judgement, LeaderState, Opening } from './leader-state.js';
+import type { Judgement, LeaderState, Opening } from './leader-state.js';
 import { type AppendedLog, Leadership } from './leadership.js';
-
-export interface DataToAppend extends BatchTerms {
-  readonly kind: 'data';
-  readonly batch: Buffer;
-  readonly expectedMetadata: string | undefined;
-  readonly refusalIfNew?: Error | undefined;
-  /** The batch contains an HTTP request. */
-  readonly isRequest?: boolean;
-  readonly link?: ChainLink | undefined;
-}
-
-/** A requested entry. */
-type Wanted =
-  | DataToAppend
-  | { readonly kind: 'open'; readonly owner: ProducerOwner }
-  | { readonly kind: 'expiry'; readonly expiry: Expiry }
-  | { readonly kind: 'marker'; readonly marker: Marker }
-  | ({ readonly kind: 'trim' } & Trim)
-  /** Computes the new metadata from the current one when the entry is proposed. */
-  | { readonly kind: 'metadata'; readonly change: (current: string) => string };
+import { PendingBytes } from './pending-bytes.js';
 
 /** Position of an entry, and the producer that it opened, if any. */
 export interface Appended extends BatchPosition {
@@ -45,8 +26,9 @@ interface Waiting {
   readonly bytes: number;
   readonly resolve: (appended: Appended) => void;
   readonly reject: (error: unknown) => void;
+  /** Whether it was checked, so that it may be in the log. */
   isProposed: boolean;
-  isOver: boolean;
+  isAborted: boolean;
 }
 
 /** A batch that will be proposed. */
@@ -58,6 +40,8 @@ interface Accepted {
   readonly entry: Buffer;
   link: ChainLink | undefined;
 }
+
+type Refusal = Extract<Judgement, { kind: 'refuse' }>;
 
 export interface AppenderComponents {
   readonly group: RaftGroup;
@@ -82,19 +66,20 @@ export interface AppenderComponents {
 const feeBytes = 64;
 
 /**
- * Appends at the leader, to all logs of a Raft group. Appends wait until its term has begun, and
- * are checked in order and proposed together. A set is checked only when the positions of the
- * previous one are known, because a proposal that Raft refuses must not leave a gap.
+ * Appends at the leader, to all logs of a Raft group. An append takes four steps:
  *
- * The caller decides what a set is: all that it appends before `propose`, or before it yields.
+ * 1. It is admitted if this member leads and has room for it (`PendingBytes`).
+ * 2. It waits for the rest of its set, and until the leader's term has begun. The caller decides
+ *    what a set is: all that it appends before `propose`, or before it yields.
+ * 3. The appends of a set are checked in order (`append-rules.ts`), and proposed together. A set is
+ *    checked only when the positions of the previous one are known, because a proposal that Raft
+ *    refuses must not leave a gap.
+ * 4. It is settled when Raft knows the outcome of its entry.
  */
 export class Appender {
   readonly #with: AppenderComponents;
+  readonly #pending: PendingBytes;
   #waiting: Waiting[] = [];
-  /** Size of the appends that wait or are in flight. */
-  #pendingBytes = 0;
-  /** The largest batch that found no room. Smaller ones leave that much, or it would starve. */
-  #refusedBytes = 0;
   #leadership: Leadership | undefined;
   #watchers: Set<() => void> | undefined;
   #isNotifying = false;
@@ -103,6 +88,37 @@ export class Appender {
 
   constructor(components: AppenderComponents) {
     this.#with = components;
+    this.#pending = new PendingBytes(components);
+  }
+
+  /** @throws BatchError if it is not an unstamped data batch */
+  append(log: AppendedLog, wanted: Wanted, signal?: AbortSignal): Promise<Appended> {
+    const bytes = feeBytes + (wanted.kind === 'data' ? wanted.batch.length : 0);
+    try {
+      signal?.throwIfAborted();
+      this.#admit(wanted, bytes);
+    } catch (error) {
+      linkOf(wanted)?.refuse();
+      return Promise.reject(error);
+    }
+    let waiting!: Waiting;
+    const appended = new Promise<Appended>((resolve, reject) => {
+      waiting = { log, wanted, bytes, resolve, reject, isProposed: false, isAborted: false };
+    });
+    const result = signal === undefined ? appended : abortable(appended, waiting, signal);
+    this.#enqueue(waiting);
+    return result;
+  }
+
+  /** See `ServedLog.proposeAppends`. Some registrations divide a set, but its parts do not wait. */
+  propose(): void {
+    while (this.#leadership !== undefined && this.#waiting.length > 0) this.#proposePart(this.#leadership);
+  }
+
+  /** See `ServedLog.askForRoom`. */
+  askForRoom(batchBytes: number): boolean {
+    const isLeading = this.#end === undefined && this.#with.group.isLeader;
+    return !isLeading || this.#pending.shortageOf(true, feeBytes + batchBytes) === undefined;
   }
 
   /** See `ServedLog.watchAppends`. */
@@ -121,12 +137,6 @@ export class Appender {
       this.#isNotifying = false;
       for (const listener of this.#watchers!) listener();
     });
-  }
-
-  /** See `ServedLog.askForRoom`. */
-  askForRoom(batchBytes: number): boolean {
-    const isLeading = this.#end === undefined && this.#with.group.isLeader;
-    return !isLeading || this.#shortageOf(true, feeBytes + batchBytes) === undefined;
   }
 
   /** Called when role, term or leader changed. */
@@ -164,59 +174,19 @@ export class Appender {
     this.notify();
   }
 
-  /** @throws BatchError if it is not an unstamped data batch */
-  append(log: AppendedLog, wanted: Wanted, signal?: AbortSignal): Promise<Appended> {
-    const bytes = feeBytes + (wanted.kind === 'data' ? wanted.batch.length : 0);
-    try {
-      signal?.throwIfAborted();
-      this.#admit(wanted, bytes);
-    } catch (error) {
-      linkOf(wanted)?.refuse();
-      return Promise.reject(error);
-    }
-    let waiting!: Waiting;
-    const appended = new Promise<Appended>((resolve, reject) => {
-      waiting = { log, wanted, bytes, resolve, reject, isProposed: false, isOver: false };
-    });
-    const result = signal === undefined ? appended : abortable(appended, waiting, signal);
-    this.#enqueue(waiting);
-    return result;
-  }
-
-  /** See `ServedLog.proposeAppends`. Some registrations divide a set, but its parts do not wait. */
-  propose(): void {
-    while (this.#leadership !== undefined && this.#waiting.length > 0) this.#proposePart(this.#leadership);
-  }
-
   #admit(wanted: Wanted, bytes: number): void {
     const { group, format } = this.#with;
     if (this.#end !== undefined) throw this.#end;
     if (!group.isLeader) throw notLeader(group.leader);
-    const shortage = this.#shortageOf(wanted.kind === 'data', bytes);
+    const shortage = this.#pending.shortageOf(wanted.kind === 'data', bytes);
     if (shortage !== undefined) throw overloaded(shortage);
-    if (this.#pendingBytes === 0 || bytes >= this.#refusedBytes) this.#refusedBytes = 0;
+    this.#pending.admitted(bytes);
     if (wanted.kind === 'data') format.admitData(wanted.batch, wanted.isRequest);
-  }
-
-  /** Why there is no room for an entry, if there is none. */
-  #shortageOf(isData: boolean, bytes: number): string | undefined {
-    const admission = isData ? this.#with.admit() : undefined;
-    if (admission?.kind === 'wait') return admission.reason;
-    const ofLog = admission?.pendingBytesMax ?? Number.POSITIVE_INFINITY;
-    const pendingBytesMax = Math.min(this.#with.pendingBytesMax, ofLog);
-    // A log's own limit can be below one batch, which must fit into the quarter that others leave.
-    const countedBytes = ofLog < this.#with.pendingBytesMax ? Math.min(bytes, ofLog / 4) : bytes;
-    const neededBytes = isData ? Math.max(countedBytes, this.#refusedBytes) : bytes;
-    // If nothing is waiting, accept a batch of any size. Otherwise the limit could refuse a batch
-    // in every attempt.
-    if (this.#pendingBytes === 0 || this.#pendingBytes + neededBytes <= pendingBytesMax) return undefined;
-    this.#refusedBytes = Math.min(Math.max(bytes, this.#refusedBytes), pendingBytesMax / 4);
-    return `${pendingBytesMax} bytes of appends are waiting`;
   }
 
   #enqueue(waiting: Waiting): void {
     this.#waiting.push(waiting);
-    this.#pendingBytes += waiting.bytes;
+    this.#pending.add(waiting.bytes);
     if (!this.#isRunning) void this.#run();
   }
 
@@ -226,7 +196,7 @@ export class Appender {
       // Also without turns: the appends of the same turn of the event loop join this set.
       await this.#with.turns?.take(this.#waiting.reduce((sum, { bytes }) => sum + bytes, 0));
       // The appends may have been proposed or refused meanwhile.
-      if (this.#waiting.length > 0 && this.#leadership === undefined) await this.#begin();
+      if (this.#waiting.length > 0 && this.#leadership === undefined) await this.#beginLeadership();
       this.propose();
     }
     this.#isRunning = false;
@@ -238,7 +208,7 @@ export class Appender {
    * read waits for them, because the leader's first entry follows the entries of earlier leaders
    * (Raft §8).
    */
-  async #begin(): Promise<void> {
+  async #beginLeadership(): Promise<void> {
     const { group } = this.#with;
     const { term, lastIndex } = group.status;
     try {
@@ -272,14 +242,14 @@ export class Appender {
    * which is not known yet. Producers with random ids share a proposal, and so its messages.
    */
   #proposePart(leadership: Leadership): void {
-    const judged: Accepted[] = [];
+    const proposal: Accepted[] = [];
     let taken = 0;
     for (const each of this.#waiting) {
-      if (judged.at(-1)?.item.registration?.id === 0) break;
+      if (proposal.at(-1)?.item.registration?.id === 0) break;
       taken += 1;
       try {
-        if (each.isOver) this.#drop(each);
-        else this.#judge(each, leadership, judged);
+        if (each.isAborted) this.#drop(each);
+        else this.#take(each, leadership, proposal);
       } catch (error) {
         // One append must not stop those of all logs in the group.
         this.#drop(each);
@@ -287,9 +257,14 @@ export class Appender {
       }
     }
     this.#waiting = this.#waiting.slice(taken);
-    const placed = this.#with.group.proposeAll(judged.map(({ entry }) => entry));
+    this.#submit(proposal);
+  }
+
+  /** Passes the entries to Raft, and tells each log's `LeaderState` where they were placed. */
+  #submit(proposal: readonly Accepted[]): void {
+    const placed = this.#with.group.proposeAll(proposal.map(({ entry }) => entry));
     const itemsOf = new Map<LeaderState, InFlight[]>();
-    for (const [at, { leaderState, item, batch, entry, link }] of judged.entries()) {
+    for (const [at, { leaderState, item, batch, entry, link }] of proposal.entries()) {
       const { index: entryIndex, outcome } = placed[at]!;
       if (entryIndex === null) link?.refuse();
       else if (entry !== batch) leaderState.place(batch, entry);
@@ -306,22 +281,31 @@ export class Appender {
     for (const [leaderState, items] of itemsOf) leaderState.proposed(items);
   }
 
-  /** @param judged receives the batches to propose, unless the append has its answer without one */
-  #judge(waiting: Waiting, leadership: Leadership, judged: Accepted[]): void {
+  /** Answers an append, or adds its batches to the proposal. */
+  #take(waiting: Waiting, leadership: Leadership, proposal: Accepted[]): void {
     const { log, wanted } = waiting;
     const leaderState = leadership.stateOf(log);
     waiting.isProposed = true;
-    const judgement = this.#judgementOf(waiting, leadership, leaderState);
-    if (judgement.kind === 'answer') this.#settle(waiting, Promise.resolve(judgement.result), asDuplicate);
-    if (judgement.kind === 'refuse') {
-      linkOf(wanted)?.refuse();
-      this.#refused(judgement, leadership.term).catch((error: unknown) => this.#fail(waiting, error));
-    }
-    if (judgement.kind !== 'propose') {
-      if (wanted.kind === 'data') this.#with.format.release(wanted.batch);
-      if (leaderState.isIdle) leadership.forget(log);
+    const judgement = judgeAppend(waiting, leaderState, leadership, this.#with);
+    if (judgement.kind === 'propose') {
+      this.#accept(waiting, judgement.registration, leadership, leaderState, proposal);
       return;
     }
+    if (judgement.kind === 'answer') this.#settle(waiting, Promise.resolve(judgement.result), asDuplicate);
+    else this.#refuse(waiting, judgement, leadership.term);
+    if (wanted.kind === 'data') this.#with.format.release(wanted.batch);
+    if (leaderState.isIdle) leadership.forget(log);
+  }
+
+  /** @param first the registration of a producer that registers itself, which precedes its batch */
+  #accept(
+    waiting: Waiting,
+    first: Registration | undefined,
+    leadership: Leadership,
+    leaderState: LeaderState,
+    proposal: Accepted[],
+  ): void {
+    const { log, wanted } = waiting;
     const opening = wanted.kind === 'open' ? this.#openingOf(wanted.owner, leaderState) : undefined;
     const registration = opening?.registration;
     const marker = wanted.kind === 'marker' ? leaderState.withPage(wanted.marker, this.#with.pageRanges) : undefined;
@@ -333,10 +317,9 @@ export class Appender {
       registration,
       marker,
     );
-    const first = judgement.registration;
-    if (first !== undefined) accept(acceptedOf(log, leaderState, encodeRegistration(first), first), judged);
+    if (first !== undefined) addTo(proposal, acceptedOf(log, leaderState, encodeRegistration(first), first));
     accepted.link = linkOf(wanted);
-    accept(accepted, judged);
+    addTo(proposal, accepted);
     const { item } = accepted;
     if (wanted.kind === 'expiry') leadership.addExpiry(item, wanted.expiry, log);
     this.#settle(waiting, item.outcome, ({ baseOffset, term, appendTime }) => {
@@ -345,19 +328,6 @@ export class Appender {
       const registered = { ...registration!, id: registration!.id || item.index };
       return { ...appended, opening: { ...opening, registration: registered } };
     });
-  }
-
-  /** Adds the rules of the whole group to those of one log. */
-  #judgementOf(waiting: Waiting, leadership: Leadership, leaderState: LeaderState): Judgement {
-    const { log, wanted } = waiting;
-    const judgement = judgementOf(waiting, leaderState);
-    if (judgement.kind !== 'propose') return judgement;
-    if (wanted.kind === 'data' && leadership.isExpiring(wanted.batch, leaderState))
-      return { kind: 'refuse', error: expiring() };
-    const isCarried = log.entryOf !== undefined;
-    const isNamed = wanted.kind === 'open' && wanted.owner.isTemporary !== true && isShared(wanted.owner);
-    const isFull = isCarried && this.#with.isCrowded(isNamed) && log.state.producerCount >= producersGranted;
-    return isFull && addsProducer(wanted, leaderState) ? { kind: 'refuse', error: crowded() } : judgement;
   }
 
   #openingOf(owner: ProducerOwner, leaderState: LeaderState): Opening {
@@ -370,12 +340,17 @@ export class Appender {
     return { ...opening, registration };
   }
 
+  #refuse(waiting: Waiting, refusal: Refusal, term: Term): void {
+    linkOf(waiting.wanted)?.refuse();
+    this.#confirmRefusal(refusal, term).catch((error: unknown) => this.#fail(waiting, error));
+  }
+
   /**
    * A former leader that does not know of its successor checks against an outdated log, and
    * proposals that will be truncated. So a refusal that depends on the log is valid only once that
    * part is committed and this member is still the leader.
    */
-  async #refused({ error, after }: Extract<Judgement, { kind: 'refuse' }>, term: Term): Promise<never> {
+  async #confirmRefusal({ error, after }: Refusal, term: Term): Promise<never> {
     if (after === undefined) throw error;
     await after;
     if ((await this.#confirmedTerm()) !== term) throw notLeader(this.#with.group.leader);
@@ -385,7 +360,7 @@ export class Appender {
   #settle(waiting: Waiting, outcome: Promise<BatchPosition>, resultOf: (position: BatchPosition) => Appended): void {
     outcome.then(
       (position) => {
-        this.#pendingBytes -= waiting.bytes;
+        this.#pending.remove(waiting.bytes);
         waiting.resolve(resultOf(position));
         this.notify();
       },
@@ -394,7 +369,7 @@ export class Appender {
   }
 
   #fail(waiting: Waiting, error: unknown): void {
-    this.#pendingBytes -= waiting.bytes;
+    this.#pending.remove(waiting.bytes);
     waiting.reject(error);
   }
 
@@ -406,12 +381,12 @@ export class Appender {
   #refuseWaiting(error: ReplicatedLogError): void {
     for (const waiting of this.#waiting.splice(0)) {
       this.#drop(waiting);
-      if (!waiting.isOver) waiting.reject(error);
+      if (!waiting.isAborted) waiting.reject(error);
     }
   }
 
   #drop({ wanted, bytes }: Waiting): void {
-    this.#pendingBytes -= bytes;
+    this.#pending.remove(bytes);
     linkOf(wanted)?.refuse();
     if (wanted.kind === 'data') this.#with.format.release(wanted.batch);
   }
@@ -419,7 +394,7 @@ export class Appender {
 
 function abortable(appended: Promise<Appended>, waiting: Waiting, signal: AbortSignal): Promise<Appended> {
   const abort = (): void => {
-    waiting.isOver = true;
+    waiting.isAborted = true;
     waiting.reject(waiting.isProposed ? aborted(signal) : signal.reason);
   };
   signal.addEventListener('abort', abort, { once: true });
@@ -438,52 +413,9 @@ function acceptedOf(
   return { leaderState, batch, entry, item: new InFlight(batch, registration, marker), link: undefined };
 }
 
-function accept(accepted: Accepted, judged: Accepted[]): void {
+function addTo(proposal: Accepted[], accepted: Accepted): void {
   accepted.leaderState.add(accepted.item, accepted.batch);
-  judged.push(accepted);
-}
-
-function linkOf(wanted: Wanted): ChainLink | undefined {
-  return wanted.kind === 'data' ? wanted.link : undefined;
-}
-
-function judgementOf({ log, wanted }: Waiting, leaderState: LeaderState): Judgement {
-  if (linkOf(wanted)?.mayFollow(leaderState.term) === false) return { kind: 'refuse', error: brokenChain() };
-  if (log.isFrozen?.() === true) return { kind: 'refuse', error: frozen() };
-  const judgement = judgementByContent(log, wanted, leaderState);
-  // Any batch would create the log again. The log need not be closed on this member: a snapshot
-  // may have replaced both the closing and the removal. A retry of records keeps its answer.
-  const isRefused = log.isRemoved?.() === true && (wanted.kind !== 'data' || judgement.kind === 'propose');
-  return isRefused ? { kind: 'refuse', error: removed(log.state.applied.nextOffset) } : judgement;
-}
-
-function judgementByContent(log: AppendedLog, wanted: Wanted, leaderState: LeaderState): Judgement {
-  if (wanted.kind === 'open') return leaderState.judgeOpening(wanted.owner);
-  if (wanted.kind === 'marker') return leaderState.judgeMarker(wanted.marker);
-  if (wanted.kind !== 'data') return { kind: 'propose' };
-  const { batch, expectedMetadata = log.state.metadata, isRequest } = wanted;
-  if (expectedMetadata !== log.state.metadata) return { kind: 'refuse', error: metadataMismatch() };
-  const judgement = isRequest ? leaderState.judgeRequest(batch) : leaderState.judge(batch, wanted);
-  // A batch that is in the log already keeps its result, even if the rules are stricter now.
-  const error = judgement.kind === 'propose' ? (wanted.refusalIfNew ?? sizeRefusalOf(log, batch)) : undefined;
-  // A newer leader may have appended an earlier copy, or raised the limit. With `after`, this
-  // member first confirms that it is still the leader.
-  return error === undefined ? judgement : { kind: 'refuse', error, after: Promise.resolve() };
-}
-
-/** @param wanted has passed the checks of its log */
-function addsProducer(wanted: Wanted, leaderState: LeaderState): boolean {
-  if (wanted.kind === 'open') return leaderState.holderOf(wanted.owner) === undefined;
-  return wanted.kind === 'data' && producerIdOf(wanted.batch) !== 0 && leaderState.senderOf(wanted.batch) === undefined;
-}
-
-function sizeRefusalOf(log: AppendedLog, batch: Buffer): ReplicatedLogError | undefined {
-  // Another client may send a batch that compression has made longer.
-  const actual = Math.max(plainLengthOf(batch), batch.length);
-  const expected = log.bytesMax();
-  if (actual <= expected) return undefined;
-  const message = `the batch has ${actual} bytes, and this log accepts at most ${expected}: nothing was appended`;
-  return new ReplicatedLogError('too-large', message, { expected, actual });
+  proposal.push(accepted);
 }
 
 function batchOf(
@@ -515,22 +447,6 @@ function asDuplicate(first: BatchPosition): Appended {
 
 function overloaded(why: string): ReplicatedLogError {
   return new ReplicatedLogError('overloaded', `${why}, so nothing was appended: try again in a moment`);
-}
-
-function expiring(): ReplicatedLogError {
-  const message = 'the log is forgetting idle producers, so nothing was appended: try again in a moment';
-  return new ReplicatedLogError('overloaded', message);
-}
-
-function crowded(): ReplicatedLogError {
-  const message =
-    'the small logs of this Raft group have too many producers for a new one: keep clients open for longer, and try again when idle producers have expired';
-  return new ReplicatedLogError('overloaded', message);
-}
-
-function brokenChain(): ReplicatedLogError {
-  const message = 'an earlier append was refused, or may be, so this one was not appended: send both again';
-  return new ReplicatedLogError('not-applied', message);
 }
 
 function unconfirmed(cause: unknown): ReplicatedLogError {

@@ -3,7 +3,8 @@ import type { Archiving } from '../archive/archive-types.js';
 import type { Expiry } from '../producers/expiry.js';
 import type { ProducerOwner } from '../producers/producer.js';
 import type { Marker } from '../transactions/marker.js';
-import type { Appended, Appender, DataToAppend } from './appender.js';
+import type { DataToAppend } from './append-rules.js';
+import type { Appended, Appender } from './appender.js';
 import type { Opening } from './leader-state.js';
 import type { AppendedLog } from './leadership.js';
 

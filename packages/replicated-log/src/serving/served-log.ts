@@ -3,7 +3,7 @@ import { inspect } from 'node:util';
 import type { RaftGroup } from '@commitlog/raft';
 import { appendTimeOf, countOf, type RecordView, recordsFrom } from '@commitlog/record';
 import type { AppendChain } from '../append/append-chain.js';
-import type { DataToAppend } from '../append/appender.js';
+import type { DataToAppend } from '../append/append-rules.js';
 import type { AppendResult } from '../append/in-flight.js';
 import { RequestRefusal } from '../append/leader-state.js';
 import type { LogAppender } from '../append/log-appender.js';
