@@ -245,7 +245,9 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'native-groups-expire',
     trap: 'a group expires although the SDK has used it',
-    patches: [{ file: 'state/group.ts', find: '    this.#keep();\n    const member', replace: '    const member' }],
+    patches: [
+      { file: 'state/group.ts', find: '    this.#preventExpiry();\n    const member', replace: '    const member' },
+    ],
   },
   ...assignedMutants,
   ...transactionMutants,

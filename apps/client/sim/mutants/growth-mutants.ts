@@ -7,8 +7,8 @@ export const growthMutants: readonly Mutant[] = [
     trap: 'a group begins a new partition before it has finished the ancestor',
     patches: [
       {
-        file: 'packages/groups/src/state/group.ts',
-        find: 'return this.#awaitedBy(partition).length > 0;',
+        file: 'packages/groups/src/state/ancestor-waits.ts',
+        find: 'return this.awaitedBy(partition).length > 0;',
         replace: 'return false;',
       },
     ],
@@ -29,7 +29,7 @@ export const growthMutants: readonly Mutant[] = [
     trap: 'a group does not wait for an ancestor in which it has no cursor yet',
     patches: [
       {
-        file: 'packages/groups/src/state/group.ts',
+        file: 'packages/groups/src/state/ancestor-waits.ts',
         find: 'this.#plan.wanted.has(log) ? 0 : undefined',
         replace: 'undefined',
       },
@@ -38,7 +38,9 @@ export const growthMutants: readonly Mutant[] = [
   {
     name: 'reset-leaves-the-new-partition',
     trap: 'a member keeps a new partition while the group repeats its ancestor',
-    patches: [{ file: 'packages/groups/src/state/group.ts', find: 'if (this.#mustWait(log)) continue;', replace: '' }],
+    patches: [
+      { file: 'packages/groups/src/state/group.ts', find: 'if (this.#ancestors.mustWait(log)) continue;', replace: '' },
+    ],
   },
   {
     name: 'wait-never-ends',
@@ -46,7 +48,7 @@ export const growthMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'packages/groups/src/state/group.ts',
-        find: ' || this.#plan.deferred.some((log) => !this.#mustWait(log))',
+        find: ' || this.#plan.deferred.some((log) => !this.#ancestors.mustWait(log))',
         replace: '',
       },
     ],

@@ -175,7 +175,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'the cursor of a replaced member is stored',
     patches: [
       {
-        file: 'packages/groups/src/state/group.ts',
+        file: 'packages/groups/src/state/member-reports.ts',
         find: 'if (share?.epoch !== epoch) return;',
         replace:
           'if (share?.epoch !== epoch) return this.#cursors.move(log, { ...stored, cursor: Math.max(cursor, stored.cursor) });',
@@ -187,12 +187,12 @@ export const mutants: readonly Mutant[] = [
     trap: 'a request that arrives late moves the cursor back',
     patches: [
       {
-        file: 'packages/groups/src/state/group.ts',
+        file: 'packages/groups/src/state/member-reports.ts',
         find: 'if (cursor > share.cursor ||',
         replace: 'if (cursor > 0 ||',
       },
       {
-        file: 'packages/groups/src/state/group.ts',
+        file: 'packages/groups/src/state/member-reports.ts',
         find: 'cursor: Math.max(cursor, share.cursor),',
         replace: 'cursor: cursor || share.cursor,',
       },
@@ -302,9 +302,14 @@ export const mutants: readonly Mutant[] = [
     trap: 'a clean close counts like a crash',
     patches: [
       {
-        file: 'packages/groups/src/state/group.ts',
+        file: 'packages/groups/src/state/member-reports.ts',
         find: 'member.id, released)',
         replace: 'member.id, orphaned)',
+      },
+      {
+        file: 'packages/groups/src/state/member-reports.ts',
+        find: 'import { recovering, released }',
+        replace: 'import { orphaned, recovering }',
       },
     ],
   },

@@ -12,7 +12,7 @@ import {
 import type { SystemStore } from '@commitlog/cluster';
 import { type KeyValue, KvError } from '@commitlog/kv';
 import { type Clock, type Logger, sleep, Wakeup } from '@commitlog/runtime';
-import type { AwaitedLog } from '../state/group.js';
+import type { AwaitedLog } from '../state/ancestor-waits.js';
 import { partitionKey, type Topic } from '../state/kafka-holdings.js';
 
 /** A log that exists, as groups need to know it. */

@@ -1,3 +1,4 @@
+import { keptJobsMax } from '@commitlog/api';
 import { type LatestCursors, latestOf, type StoredCursor } from './group-records.js';
 
 /** Maximum number of cursors that are stored together. They take up to 82 bytes each. */
@@ -53,10 +54,22 @@ export class Cursors {
     return this.#all;
   }
 
+  /** Number of further kept jobs and notes that fit. */
+  get roomForJobs(): number {
+    return Math.max(0, keptJobsMax - this.jobCount);
+  }
+
   change(log: string, cursor: StoredCursor): void {
     this.jobCount += jobsIn(cursor) - jobsIn(this.#all.get(log));
     this.#all.set(log, compact(cursor));
     this.#changed.add(log);
+  }
+
+  /** Changes an existing cursor. Stores nothing if `change` returns its argument. */
+  update(log: string, change: (stored: StoredCursor) => StoredCursor): void {
+    const stored = this.#all.get(log)!;
+    const next = change(stored);
+    if (next !== stored) this.change(log, next);
   }
 
   /** As {@link change}, if only the position has advanced. That is cheaper without shares. */

@@ -21,6 +21,8 @@ export interface Vacancy {
 
 /** Which member of a group should have which log, or which slots of it. */
 export class Plan {
+  /** Whether members or cursors have changed in a way that needs an {@link update}. */
+  isStale = true;
   /** The logs that members read. */
   wanted: ReadonlySet<string> = new Set();
   /** Those that wait for ancestors. They are no work yet, so the plan leaves them out. */
@@ -107,6 +109,7 @@ export class Plan {
     for (const { log, to } of lacking) this.#awaited.set(to, (this.#awaited.get(to) ?? new Set()).add(log));
     const isReleasing = ({ id, logs }: Member): boolean => [...logs].some((log) => !this.continues(log, id));
     this.releasingCount = [...members.values()].filter(isReleasing).length;
+    this.isStale = false;
   }
 
   #formTeams(all: ReadonlyMap<string, string>, candidates: readonly Candidate[], canMove: boolean): Map<string, Team> {

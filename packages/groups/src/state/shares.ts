@@ -17,6 +17,10 @@ export function shareOf(stored: StoredCursor | undefined, member: string): Store
   return stored && sharesOf(stored).find(({ owner }) => owner === member);
 }
 
+export function hasOwner(stored: StoredCursor): boolean {
+  return sharesOf(stored).some(({ owner }) => owner !== '');
+}
+
 export function slotsOf({ slots = allSlots }: StoredShare): number {
   return slots;
 }
