@@ -1,3 +1,8 @@
+/**
+ * Kafka's Fetch, which is a long poll. A request finds a reader for each of its partitions, waits
+ * until they hold enough records, and fills the answer from them. `ConnectionReaders` keeps the
+ * readers between requests, and `ReadAhead` decides which of them load records.
+ */
 import type { Broker } from '@commitlog/broker';
 import {
   errorCodes,
@@ -9,14 +14,14 @@ import {
 } from '@commitlog/kafka';
 import type { Clock, Timer } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
+import { ConnectionReaders, type KeptReader, type PartitionRequest } from './connection-readers.js';
 import type { EndWatches } from './end-watches.js';
 import { readErrorOf } from './errors.js';
 import { isUncommitted } from './isolation.js';
-import { PartitionReader } from './partition-reader.js';
+import type { PartitionReader } from './partition-reader.js';
 import { ReadAhead } from './read-ahead.js';
 import type { ReadMemory } from './read-memory.js';
 import type { ReadReplicas } from './read-replicas.js';
-import { recordRulesOf } from './topic-settings.js';
 import { logOf, type Topic } from './topics.js';
 import { TrimCheck } from './trim-check.js';
 import type { ZoneReader, ZoneReaders } from './zone-readers.js';
@@ -35,36 +40,20 @@ export interface FetchComponents {
   readonly requireEpoch?: (sent: number) => void;
 }
 
-type PartitionRequest = RequestOf<'Fetch'>['topics'][number]['partitions'][number];
 type TopicAnswer = NonNullable<ResponseOf<'Fetch'>['responses']>[number];
 type PartitionAnswer = NonNullable<TopicAnswer['partitions']>[number];
 
 /** A partition of a request. */
-interface Wanted extends Pick<PartitionRequest, 'partition' | 'partitionMaxBytes'> {
+interface FetchedPartition extends Pick<PartitionRequest, 'partition' | 'partitionMaxBytes'> {
   readonly log: string;
-  source: Known | KafkaError;
+  source: KeptReader | KafkaError;
   records?: Buffer[];
   /** The broker that the client should ask instead. */
   preferredReadReplica?: number | undefined;
 }
 
-interface Known {
-  readonly reader: PartitionReader;
-  /** A new topic may have an old name, and a topic's settings may change. */
-  readonly topicId: string;
-  readonly usesLogAppendTime: boolean;
-  /** Each request has its own isolation level. */
-  readonly uncommitted: boolean;
-  /** The number of the last request that has used it. */
-  lastRequest: number;
-  /** The number of the last request whose answer was filled from it first. */
-  lastFirst: number;
-}
-
 /** An answer may have this size even when the memory for answers is used up. */
 const answerBytesMin = 64 * 2 ** 10;
-/** The memory of a reader without a read or records. */
-const readerBytes = 1024;
 const waitMsMax = 30_000;
 /** How long even a Fetch without a wait gives its reads to begin. */
 const loadMsMax = 1000;
@@ -88,25 +77,24 @@ class Fetcher implements ZoneReader {
   readonly #with: FetchComponents;
   readonly #readAhead: ReadAhead;
   readonly #trims: TrimCheck;
-  /** By the name of the log. */
-  readonly #readers = new Map<string, Known>();
-  #requests = 0;
+  readonly #readers: ConnectionReaders;
   /** Wakes the request that waits. */
   #wake: (() => void) | undefined;
   #isInterrupted = false;
   #sweep: Timer;
 
   constructor(client: KafkaClient, components: FetchComponents) {
-    const { broker, memory, clock, onDefect } = components;
+    const { broker, memory, watches, clock, onDefect } = components;
     this.#client = client;
     this.#with = components;
     this.#readAhead = new ReadAhead({ memory, clock, onDefect, wake: () => this.#wake?.() });
+    this.#readers = new ConnectionReaders({ broker, caller: client.caller, memory, watches, owner: this.#readAhead });
     this.#trims = new TrimCheck({ broker, caller: client.caller, clock });
     this.#sweep = this.#sweepLater();
     client.caller.signal.addEventListener('abort', () => {
       this.#sweep.cancel();
       components.zoneReaders.delete(this);
-      this.#closeUnusedSince(Number.POSITIVE_INFINITY);
+      this.#readers.closeUnusedSince(Number.POSITIVE_INFINITY);
       this.#wake?.();
     });
   }
@@ -123,17 +111,20 @@ class Fetcher implements ZoneReader {
     const names = request.topics.map(({ topic, topicId }) => (hasIds ? topicId : topic));
     const found = await topics.findEach(names, { areIds: hasIds });
     context.signal.throwIfAborted();
-    this.#requests += 1;
+    this.#readers.beginRequest();
     const uncommitted = isUncommitted(request);
     const byTopic = request.topics.map(({ partitions }, at) =>
-      partitions.map((each) => this.#wanted(found.get(names[at]!)!, each, uncommitted)),
+      partitions.map((each) => this.#openPartition(found.get(names[at]!)!, each, uncommitted)),
     );
     const all = byTopic.length === 1 ? byTopic[0]! : byTopic.flat();
+
+    // A consumer that names its zone may be sent to a replica there (KIP-392).
     const hasZone = replicas.isZone(request.rackId);
     const { isLeaving } = zoneReaders;
     this.#isInterrupted = false;
     if (hasZone) zoneReaders.add(this);
     if (hasZone) await this.#redirect(all.filter(isReadable), request.rackId, 'forWanted');
+
     const readers = all.filter(isReadable).map(({ source }) => source.reader);
     const remote = this.#trims.checkLocal(readers);
     if (remote.length > 0) await this.#trims.checkRemote(remote);
@@ -141,11 +132,13 @@ class Fetcher implements ZoneReader {
     this.#readAhead.askedBytes = Math.min(partitionBytes, request.maxBytes);
     this.#readAhead.isAwaited = true;
     await this.#untilReady(readers, readers.length < all.length, request);
+
     // A log may have been trimmed during the wait.
     this.#trims.checkLocal(readers);
-    this.#fill(all, Math.min(request.maxBytes, Math.max(context.answerBytesMax(), answerBytesMin)));
+    this.#fillAnswer(all, Math.min(request.maxBytes, Math.max(context.answerBytesMax(), answerBytesMin)));
     this.#readAhead.isAwaited = false;
     this.#readAhead.refill();
+
     if (hasZone) await this.#redirect(all.filter(hasFailedHere), request.rackId, 'forFailed');
     if (isLeaving) zoneReaders.delete(this);
     const responses = request.topics.map(({ topic, topicId }, at) => ({
@@ -155,7 +148,8 @@ class Fetcher implements ZoneReader {
     return { responses };
   }
 
-  #wanted(topic: Topic | KafkaError, request: PartitionRequest, uncommitted: boolean): Wanted {
+  /** Checks one partition of a request. An error becomes the answer for that partition alone. */
+  #openPartition(topic: Topic | KafkaError, request: PartitionRequest, uncommitted: boolean): FetchedPartition {
     const { partition, partitionMaxBytes, fetchOffset: offset } = request;
     try {
       if (topic instanceof KafkaError) throw topic;
@@ -165,37 +159,23 @@ class Fetcher implements ZoneReader {
       if (!Number.isSafeInteger(offset) || offset < 0) {
         throw new KafkaError('OFFSET_OUT_OF_RANGE', `expected an offset from 0 to 2^53 − 1, found ${offset}`);
       }
-      const { usesLogAppendTime } = recordRulesOf(topic.settings);
-      let known = this.#readers.get(log);
-      if (known?.lastRequest === this.#requests) throw new KafkaError('INVALID_REQUEST', `"${log}" is named twice`);
-      const isSame =
-        known?.topicId === topic.id &&
-        known.usesLogAppendTime === usesLogAppendTime &&
-        known.uncommitted === uncommitted;
-      if (!isSame || known?.reader.offset !== offset) {
-        const { broker, watches, memory } = this.#with;
-        if (known === undefined) memory.addFixed(readerBytes);
-        known?.reader.close();
-        const heldBytesMax = Math.max(partitionMaxBytes, 1);
-        const components = { broker, watches, caller: this.#client.caller, owner: this.#readAhead };
-        const reader = new PartitionReader({ log, offset, heldBytesMax, usesLogAppendTime, uncommitted }, components);
-        const lastFirst = known?.lastFirst ?? 0;
-        known = { reader, topicId: topic.id, usesLogAppendTime, uncommitted, lastRequest: 0, lastFirst };
-        this.#readers.set(log, known);
-      }
-      known.lastRequest = this.#requests;
-      return { partition, partitionMaxBytes, log, source: known };
+      return { partition, partitionMaxBytes, log, source: this.#readers.open(log, topic, request, uncommitted) };
     } catch (error) {
       return { partition, partitionMaxBytes, log: '', source: readErrorOf(error) };
     }
   }
 
-  async #redirect(wanted: readonly Wanted[], zone: string, why: 'forWanted' | 'forFailed'): Promise<void> {
-    const logs = wanted.map(({ log }) => log);
+  /** Names another broker for the partitions that the consumer should read there. */
+  async #redirect(
+    partitions: readonly FetchedPartition[],
+    zone: string,
+    why: 'forWanted' | 'forFailed',
+  ): Promise<void> {
+    const logs = partitions.map(({ log }) => log);
     const redirects = await this.#with.replicas[why](logs, zone);
-    for (const each of wanted) {
+    for (const each of partitions) {
       each.preferredReadReplica = redirects.get(each.log);
-      if (redirects.has(each.log)) this.#readers.get(each.log)?.reader.close();
+      if (redirects.has(each.log)) this.#readers.close(each.log);
     }
   }
 
@@ -231,23 +211,23 @@ class Fetcher implements ZoneReader {
    * The first batch of an answer may exceed the limits, or the client would never get it. Each
    * partition is the first in turn. The order of the request cannot decide: clients rotate it, too.
    */
-  #fill(wanted: readonly Wanted[], bytesMax: number): void {
-    const ready: { readonly each: Wanted; readonly known: Known }[] = [];
-    for (const each of wanted) {
-      const { source: known, log } = each;
-      if (known instanceof KafkaError) continue;
-      const { reader } = known;
+  #fillAnswer(partitions: readonly FetchedPartition[], bytesMax: number): void {
+    const ready: { readonly each: FetchedPartition; readonly kept: KeptReader }[] = [];
+    for (const each of partitions) {
+      const { source: kept, log } = each;
+      if (kept instanceof KafkaError) continue;
+      const { reader } = kept;
       const failure = this.#denialOf(log, reader) ?? reader.failure;
       if (failure !== undefined) {
         each.source = failure;
         reader.close();
-      } else if (reader.heldBytes > 0) ready.push({ each, known });
+      } else if (reader.heldBytes > 0) ready.push({ each, kept });
     }
-    ready.sort((one, other) => one.known.lastFirst - other.known.lastFirst);
+    ready.sort((one, other) => one.kept.lastFirst - other.kept.lastFirst);
     let bytes = 0;
-    for (const { each, known } of ready) {
-      if (bytes === 0) known.lastFirst = this.#requests;
-      each.records = known.reader.take(Math.min(each.partitionMaxBytes, bytesMax - bytes), bytes === 0);
+    for (const { each, kept } of ready) {
+      if (bytes === 0) kept.lastFirst = this.#readers.requestNumber;
+      each.records = kept.reader.take(Math.min(each.partitionMaxBytes, bytesMax - bytes), bytes === 0);
       for (const { length } of each.records) bytes += length;
     }
   }
@@ -262,36 +242,33 @@ class Fetcher implements ZoneReader {
     }
   }
 
-  #closeUnusedSince(request: number): void {
-    for (const [key, { reader, lastRequest }] of this.#readers) {
-      if (lastRequest >= request) continue;
-      reader.close();
-      this.#readers.delete(key);
-      this.#with.memory.addFixed(-readerBytes);
-    }
-  }
-
   #sweepLater(): Timer {
-    // A request that still waits keeps its readers.
-    const since = this.#requests;
+    const since = this.#readers.requestNumber;
     return this.#with.clock.after(unusedMs, () => {
-      this.#closeUnusedSince(this.#wake === undefined ? since + 1 : Math.min(since + 1, this.#requests));
-      for (const { reader } of this.#readers.values()) reader.closeReadIfQuiet();
+      // A request that still waits keeps its readers.
+      const firstKept = this.#wake === undefined ? since + 1 : Math.min(since + 1, this.#readers.requestNumber);
+      this.#readers.closeUnusedSince(firstKept);
+      this.#readers.closeQuietReads();
       this.#sweep = this.#sweepLater();
     });
   }
 }
 
-function isReadable(wanted: Wanted): wanted is Wanted & { readonly source: Known } {
-  return !(wanted.source instanceof KafkaError) && wanted.preferredReadReplica === undefined;
+function isReadable(partition: FetchedPartition): partition is FetchedPartition & { readonly source: KeptReader } {
+  return !(partition.source instanceof KafkaError) && partition.preferredReadReplica === undefined;
 }
 
 /** Whether another node may be able to read the partition. */
-function hasFailedHere({ log, source }: Wanted): boolean {
+function hasFailedHere({ log, source }: FetchedPartition): boolean {
   return log !== '' && source instanceof KafkaError && source.code === 'NOT_LEADER_OR_FOLLOWER';
 }
 
-function answerOf({ partition: partitionIndex, source, records = [], preferredReadReplica }: Wanted): PartitionAnswer {
+function answerOf({
+  partition: partitionIndex,
+  source,
+  records = [],
+  preferredReadReplica,
+}: FetchedPartition): PartitionAnswer {
   if (preferredReadReplica !== undefined) return { partitionIndex, preferredReadReplica, records };
   if (source instanceof KafkaError) return { partitionIndex, errorCode: errorCodes[source.code], records };
   const { startOffset: logStartOffset, stableEndOffset: lastStableOffset, endOffset: highWatermark } = source.reader;
