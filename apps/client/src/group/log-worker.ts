@@ -14,6 +14,7 @@ import { JobNotes } from './job-notes.js';
 import { KeptJobs } from './kept-jobs.js';
 import { LettersAhead } from './letters-ahead.js';
 import { LogCursor } from './log-cursor.js';
+import { LogSeek, type UnfinishedSeek } from './log-seek.js';
 import { LogStatus } from './log-status.js';
 import { abandonMs, type LogReport, type LogWork } from './member.js';
 import type { Processor } from './processor.js';
@@ -52,14 +53,6 @@ export interface Partners {
   readonly limit: HandlerLimit;
 }
 
-/** What is left of a seek. */
-export interface UnfinishedSeek {
-  /** Where it continues. */
-  readonly offset: number;
-  /** Whether it has repeated some records. */
-  readonly hasBegun: boolean;
-}
-
 export interface LogWorkerComponents extends ProgressSavesComponents {
   readonly limits: HandlerLimits & { readonly delayMs: number; readonly retryMs: { readonly max: number } };
   /** Shared by all logs of the consumer. */
@@ -92,7 +85,14 @@ export interface LogWorkerComponents extends ProgressSavesComponents {
  */
 export const sliceMs = 50;
 
-/** Owns a log while a member has it: decides when its handlers may start, and reports its state. */
+/**
+ * Owns a log while a member has it, and holds the parts that work on it. Its loop has the feed pass
+ * one batch after the other to the processor. The processor asks the worker before it starts a
+ * handler, because the lease, a pause, a seek or a limit may forbid that. The member tells the
+ * worker what becomes of the log, and sends its reports to the coordinator.
+ *
+ * Anything that may end a wait notifies `#changes`, and each wait then checks its own condition.
+ */
 export class LogWorker implements LogWork {
   readonly assigned: groupsV1.AssignedLog;
   readonly contexts: HandlerContexts;
@@ -114,6 +114,7 @@ export class LogWorker implements LogWork {
   readonly #running: Promise<void>;
   readonly #gate: HandlerGate;
   readonly #calls: HandlerCalls;
+  readonly #seek: LogSeek;
   readonly #abandoned = new Changes();
   #abandonment: { readonly atMs: number; readonly timer: Timer } | undefined;
   /** When a reset has begun this worker. */
@@ -126,11 +127,6 @@ export class LogWorker implements LogWork {
   #isPaused: boolean;
   #isEnding = false;
   #isLost = false;
-  /** Where to continue once no handler is running. */
-  #soughtOffset: number | undefined;
-  #unreachedOffset: number | undefined;
-  /** The offsets that seeks repeat. The saved cursor may be at their end, and never moves back. */
-  #repeated = { start: 0, end: 0 };
 
   constructor(assigned: groupsV1.AssignedLog, isPaused: boolean, components: LogWorkerComponents) {
     this.assigned = assigned;
@@ -147,6 +143,7 @@ export class LogWorker implements LogWork {
         if (!this.#isLost) components.onSkipped(count);
       },
     });
+    this.#seek = new LogSeek({ position: this.position, letters: this.letters });
     this.retries = new Retries(world.clock, limits.retryMs.max);
     this.saves = new ProgressSaves(assigned.progress, this.retries, components);
     this.notes = new JobNotes(this, components.mayGiveUp);
@@ -187,98 +184,47 @@ export class LogWorker implements LogWork {
       .then(() => this.#ended());
   }
 
-  get cursor(): number {
-    return this.position.offset;
+  // The loop, and the seeks that interrupt it.
+
+  async #run(processor: Processor): Promise<void> {
+    for (;;) {
+      if (this.isStopping) {
+        await processor.settled();
+        this.#applySeek();
+        if (this.#isEnding) return;
+      }
+      this.#reachSought();
+      await this.feed.next();
+    }
   }
 
-  get heldBack(): LogWork['heldBack'] {
-    return this.position.heldBack;
-  }
-
-  get hasUnsavedProgress(): boolean {
-    return this.saves.isBehind;
-  }
-
-  get crowdedReports(): number {
-    return this.saves.crowdedReports;
-  }
-
-  get #hasLanes(): boolean {
-    return this.processor.progress !== undefined;
+  /** Continues at `offset`, once no handler is running. */
+  seek(offset: number): void {
+    this.#seek.request(offset);
+    this.#changes.notify();
   }
 
   /** The part of the last seek that a next owner would not do. */
   get unfinishedSeek(): UnfinishedSeek | undefined {
-    const unreached = this.#soughtOffset ?? this.#unreachedOffset;
-    if (unreached !== undefined) return { offset: unreached, hasBegun: false };
-    const { start, end } = this.#repeated;
-    return this.cursor < end ? { offset: this.cursor, hasBegun: this.cursor > start } : undefined;
+    return this.#seek.unfinished;
   }
 
-  /** Whether the cursor is final. */
-  get isOver(): boolean {
-    return this.#isOver;
+  #applySeek(): void {
+    // An abandoned handler may end much later.
+    if (this.#isOver) return;
+    const offset = this.#seek.begin();
+    this.#reachSought();
+    if (offset === undefined) return;
+    this.position.forgetGaps();
+    this.processor.sought?.();
+    this.retries.clear();
+    this.notes.clear();
+    this.saves.discard();
+    this.feed.ahead.seek(offset);
   }
 
-  get isLost(): boolean {
-    return this.#isLost;
-  }
-
-  get skipped(): number {
-    return this.position.skipped;
-  }
-
-  /** The end of the log, by the last response. */
-  get endOffset(): number | undefined {
-    return this.feed.ahead.endOffset;
-  }
-
-  /** Number of records after the cursor, by the last response; `undefined` before the first. */
-  get lag(): number | undefined {
-    const { endOffset } = this.feed.ahead;
-    return endOffset === undefined ? undefined : Math.max(0, endOffset - this.cursor);
-  }
-
-  /** When the oldest running handler has started; `undefined` if none runs. */
-  get busySinceMs(): number | undefined {
-    return this.#calls.oldest?.startMs;
-  }
-
-  get slowHandler(): groupsV1.SlowHandler | undefined {
-    return this.#calls.slow;
-  }
-
-  /**
-   * Calls a handler, right after {@link isOpen}.
-   *
-   * @param offset of its first record
-   */
-  call<I, R>(
-    offset: number,
-    handler: (input: I, context: HandlerContext) => R | PromiseLike<R>,
-    input: I,
-  ): R | Promise<R> {
-    const total = 1 + (this.retries.get(offset)?.attempts ?? 0) + (this.recovery?.deathsAt(offset) ?? 0);
-    this.#with.handlerLimit?.started(this);
-    this.partners.limit.started(this);
-    return this.#calls.run(this.originOf(offset), this.#checkedMs, (call) =>
-      handler(input, this.contexts.of(call, total)),
-    );
-  }
-
-  /** A loop gets a record, right after {@link isReady}. It counts as a running handler. */
-  beginCall(offset: number): HandlerCall {
-    return this.#calls.begin(offset, this.#checkedMs);
-  }
-
-  endCall(call: HandlerCall): void {
-    this.#calls.end(call);
-  }
-
-  /** The offset that the program sees. A replay counts the offsets of the dead-letter log. */
-  originOf(offset: number): number {
-    const { replay } = this.#with;
-    return replay === undefined ? offset : (this.processor.originOf?.(offset) ?? replay.originOf(offset));
+  #reachSought(): void {
+    if (!this.#isLost) this.#seek.reach(this.endOffset);
   }
 
   /** Begins a read of the log, or of the dead letters that this worker replays. */
@@ -290,20 +236,7 @@ export class LogWorker implements LogWork {
     return new ReadAhead(this.assigned, offset, { ...reading, ...how, world: { clock, random, read } });
   }
 
-  /** Waits until a record is due again. After crashes, it also waits until the record is alone. */
-  async beforeRetry(offset: number): Promise<void> {
-    await this.waitWhile(() => this.retries.waitMs(offset));
-    await this.recovery?.isolate();
-  }
-
-  get isPaused(): boolean {
-    return this.#isPaused;
-  }
-
-  set isPaused(isPaused: boolean) {
-    this.#isPaused = isPaused;
-    this.#changes.notify();
-  }
+  // When a handler may start.
 
   /** Whether a handler may start at this moment. If not, {@link opened} waits. */
   get isOpen(): boolean {
@@ -338,7 +271,7 @@ export class LogWorker implements LogWork {
     while (!this.isReady && !this.isStopping) await this.#changes.next();
     if (!this.isStopping) return true;
     const { world, member } = this.#with;
-    return !this.#isLost && this.#soughtOffset === undefined && world.clock.monotonicMs() < member.leaseEndMs;
+    return !this.#isLost && !this.#seek.isRequested && world.clock.monotonicMs() < member.leaseEndMs;
   }
 
   /** Whether the log can still be changed for this worker. Waits while the lease is not sure. */
@@ -351,6 +284,15 @@ export class LogWorker implements LogWork {
     return false;
   }
 
+  get isPaused(): boolean {
+    return this.#isPaused;
+  }
+
+  set isPaused(isPaused: boolean) {
+    this.#isPaused = isPaused;
+    this.#changes.notify();
+  }
+
   /** Whether the log is being given up: the consumer closes, or the log moves. */
   get isEnding(): boolean {
     return this.#isEnding;
@@ -358,8 +300,79 @@ export class LogWorker implements LogWork {
 
   /** Whether the batch in process must be given up. */
   get isStopping(): boolean {
-    return this.#isEnding || this.#soughtOffset !== undefined;
+    return this.#isEnding || this.#seek.isRequested;
   }
+
+  get #obstacle(): WaitReason | undefined {
+    if (this.#isPaused) return 'paused';
+    if (!this.letters.isKnown) return 'letter-search';
+    if (this.saves.isDiscarding) return 'unsaved-progress';
+    if (!this.#gate.admits(this)) return 'crash-search';
+    if (this.#with.handlerLimit?.holdsUp(this)) return 'max-handlers';
+    if (this.feed.isDelaying) return 'delay';
+    return this.processor.obstacle?.();
+  }
+
+  /** Lets timers and other events of the process run. */
+  async #rest(): Promise<void> {
+    await sleep(0, this.#with.world.clock);
+    this.#beginSlice();
+  }
+
+  #beginSlice(): void {
+    this.#sliceEndMs = this.#with.world.clock.monotonicMs() + sliceMs;
+  }
+
+  // Calls of handlers.
+
+  /**
+   * Calls a handler, right after {@link isOpen}.
+   *
+   * @param offset of its first record
+   */
+  call<I, R>(
+    offset: number,
+    handler: (input: I, context: HandlerContext) => R | PromiseLike<R>,
+    input: I,
+  ): R | Promise<R> {
+    const total = 1 + (this.retries.get(offset)?.attempts ?? 0) + (this.recovery?.deathsAt(offset) ?? 0);
+    this.#with.handlerLimit?.started(this);
+    this.partners.limit.started(this);
+    return this.#calls.run(this.originOf(offset), this.#checkedMs, (call) =>
+      handler(input, this.contexts.of(call, total)),
+    );
+  }
+
+  /** A loop gets a record, right after {@link isReady}. It counts as a running handler. */
+  beginCall(offset: number): HandlerCall {
+    return this.#calls.begin(offset, this.#checkedMs);
+  }
+
+  endCall(call: HandlerCall): void {
+    this.#calls.end(call);
+  }
+
+  /** The offset that the program sees. A replay counts the offsets of the dead-letter log. */
+  originOf(offset: number): number {
+    const { replay } = this.#with;
+    return replay === undefined ? offset : (this.processor.originOf?.(offset) ?? replay.originOf(offset));
+  }
+
+  /** All records before `offset` are processed. */
+  processed(offset: number): void {
+    if (this.kept === undefined && (!this.#isOver || !this.#isLost)) this.position.advanceTo(offset);
+  }
+
+  /** When the oldest running handler has started; `undefined` if none runs. */
+  get busySinceMs(): number | undefined {
+    return this.#calls.oldest?.startMs;
+  }
+
+  get slowHandler(): groupsV1.SlowHandler | undefined {
+    return this.#calls.slow;
+  }
+
+  // Waits for the processor and the other parts.
 
   /** Resolves when something has changed: {@link isOpen}, {@link isStopping}, or by `touch`. */
   changed(): Promise<void> {
@@ -391,36 +404,13 @@ export class LogWorker implements LogWork {
     while (leftMs() > 0 && !this.isStopping) await this.pause(leftMs(), () => leftMs() === 0);
   }
 
-  /** All records before `offset` are processed. */
-  processed(offset: number): void {
-    if (this.kept === undefined && (!this.#isOver || !this.#isLost)) this.position.advanceTo(offset);
+  /** Waits until a record is due again. After crashes, it also waits until the record is alone. */
+  async beforeRetry(offset: number): Promise<void> {
+    await this.waitWhile(() => this.retries.waitMs(offset));
+    await this.recovery?.isolate();
   }
 
-  /** Continues at `offset`, once no handler is running. */
-  seek(offset: number): void {
-    this.#soughtOffset = offset;
-    this.#changes.notify();
-  }
-
-  async end(): Promise<void> {
-    this.#isEnding = true;
-    this.feed.ahead.close();
-    this.#changes.notify();
-    await this.#running;
-  }
-
-  keepJobs(countMax: number): KeptJobs | undefined {
-    const { count } = this.#calls;
-    const isBound = this.#isLost || this.#isDeleted || this.#soughtOffset !== undefined || this.recovery?.isAlone;
-    if (isBound || count === 0 || count > countMax) return undefined;
-    const jobs = this.processor.keepJobs?.(count);
-    this.kept = jobs && new KeptJobs(this.assigned, jobs, this.#with.syncSoon);
-    return this.kept;
-  }
-
-  deleted(): void {
-    this.#isDeleted = true;
-  }
+  // What the member says about the log (`LogWork`), and the end of the worker.
 
   lapsed(): void {
     this.contexts.abort(new Error('the lease of the consumer has ended'));
@@ -435,11 +425,39 @@ export class LogWorker implements LogWork {
     this.#changes.notify();
   }
 
+  /** A reset also gets a log past a handler of its replay that never ends. */
+  #passHangingPartners(resetMs: number): void {
+    if (this.#with.world.clock.monotonicMs() < resetMs + abandonMs) return;
+    this.#resetMs = undefined;
+    const { workers, limit } = this.partners;
+    if (!this.#hasLanes) for (const other of workers) if ((other.busySinceMs ?? resetMs) < resetMs) limit.remove(other);
+  }
+
   lost(): void {
     this.#isLost = true;
     this.contexts.abort(new Error('the group has given the log to another consumer, or was reset'));
     this.recovery?.release();
     this.#changes.notify();
+  }
+
+  deleted(): void {
+    this.#isDeleted = true;
+  }
+
+  async end(): Promise<void> {
+    this.#isEnding = true;
+    this.feed.ahead.close();
+    this.#changes.notify();
+    await this.#running;
+  }
+
+  keepJobs(countMax: number): KeptJobs | undefined {
+    const { count } = this.#calls;
+    const isBound = this.#isLost || this.#isDeleted || this.#seek.isRequested || this.recovery?.isAlone;
+    if (isBound || count === 0 || count > countMax) return undefined;
+    const jobs = this.processor.keepJobs?.(count);
+    this.kept = jobs && new KeptJobs(this.assigned, jobs, this.#with.syncSoon);
+    return this.kept;
   }
 
   abandon(afterMs: number): void {
@@ -451,6 +469,39 @@ export class LogWorker implements LogWork {
     this.#abandonment?.timer.cancel();
     this.#abandonment = { atMs, timer: clock.after(afterMs, () => this.#abandoned.notify()) };
   }
+
+  #leaveBehind(processor: Processor): void {
+    // Closes the output of `transform`.
+    void processor.settled();
+    const offset = this.#calls.oldest?.offset;
+    if (offset === undefined) return;
+    const message = `the consumer no longer waits for the handler for offset ${offset} of ${this.assigned.log}, which is still running. Let handlers end when their signal is aborted`;
+    this.#with.onError(new CommitlogError('DEADLINE_EXCEEDED', message, { retryable: true, offset }));
+  }
+
+  #ended(): void {
+    this.#isOver = true;
+    this.#abandonment?.timer.cancel();
+    this.#calls.close();
+    this.#gate.remove(this);
+    this.#with.handlerLimit?.remove(this);
+    this.processor.close?.();
+    this.partners.limit.remove(this);
+    this.kept?.abandon();
+    if (this.#isDeleted && this.#unfinishedCount > 0) this.#with.onSkipped(this.#unfinishedCount);
+    this.#with.onEnded();
+  }
+
+  /** Whether the cursor is final. */
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
+  get isLost(): boolean {
+    return this.#isLost;
+  }
+
+  // The position, and the reports to the coordinator.
 
   report(room: CallRoom): LogReport {
     const begunOffset = Math.max(this.processor.begunOffset ?? 0, this.cursor);
@@ -478,22 +529,35 @@ export class LogWorker implements LogWork {
     this.#changes.notify();
   }
 
-  get #obstacle(): WaitReason | undefined {
-    if (this.#isPaused) return 'paused';
-    if (!this.letters.isKnown) return 'letter-search';
-    if (this.saves.isDiscarding) return 'unsaved-progress';
-    if (!this.#gate.admits(this)) return 'crash-search';
-    if (this.#with.handlerLimit?.holdsUp(this)) return 'max-handlers';
-    if (this.feed.isDelaying) return 'delay';
-    return this.processor.obstacle?.();
+  get cursor(): number {
+    return this.position.offset;
   }
 
-  /** A reset also gets a log past a handler of its replay that never ends. */
-  #passHangingPartners(resetMs: number): void {
-    if (this.#with.world.clock.monotonicMs() < resetMs + abandonMs) return;
-    this.#resetMs = undefined;
-    const { workers, limit } = this.partners;
-    if (!this.#hasLanes) for (const other of workers) if ((other.busySinceMs ?? resetMs) < resetMs) limit.remove(other);
+  get heldBack(): LogWork['heldBack'] {
+    return this.position.heldBack;
+  }
+
+  get skipped(): number {
+    return this.position.skipped;
+  }
+
+  get hasUnsavedProgress(): boolean {
+    return this.saves.isBehind;
+  }
+
+  get crowdedReports(): number {
+    return this.saves.crowdedReports;
+  }
+
+  /** The end of the log, by the last response. */
+  get endOffset(): number | undefined {
+    return this.feed.ahead.endOffset;
+  }
+
+  /** Number of records after the cursor, by the last response; `undefined` before the first. */
+  get lag(): number | undefined {
+    const { endOffset } = this.feed.ahead;
+    return endOffset === undefined ? undefined : Math.max(0, endOffset - this.cursor);
   }
 
   /** Number of records that are left to process, by the last response. */
@@ -503,73 +567,7 @@ export class LogWorker implements LogWork {
     return lanes.reduce((sum, { count = 1 }) => sum + count, unread);
   }
 
-  #leaveBehind(processor: Processor): void {
-    // Closes the output of `transform`.
-    void processor.settled();
-    const offset = this.#calls.oldest?.offset;
-    if (offset === undefined) return;
-    const message = `the consumer no longer waits for the handler for offset ${offset} of ${this.assigned.log}, which is still running. Let handlers end when their signal is aborted`;
-    this.#with.onError(new CommitlogError('DEADLINE_EXCEEDED', message, { retryable: true, offset }));
-  }
-
-  #ended(): void {
-    this.#isOver = true;
-    this.#abandonment?.timer.cancel();
-    this.#calls.close();
-    this.#gate.remove(this);
-    this.#with.handlerLimit?.remove(this);
-    this.processor.close?.();
-    this.partners.limit.remove(this);
-    this.kept?.abandon();
-    if (this.#isDeleted && this.#unfinishedCount > 0) this.#with.onSkipped(this.#unfinishedCount);
-    this.#with.onEnded();
-  }
-
-  async #run(processor: Processor): Promise<void> {
-    for (;;) {
-      if (this.isStopping) {
-        await processor.settled();
-        this.#applySeek();
-        if (this.#isEnding) return;
-      }
-      this.#reachSought();
-      await this.feed.next();
-    }
-  }
-
-  #applySeek(): void {
-    // An abandoned handler may end much later.
-    if (this.#isOver) return;
-    const offset = this.#soughtOffset;
-    this.#soughtOffset = undefined;
-    this.#unreachedOffset = offset ?? this.#unreachedOffset;
-    this.#reachSought();
-    if (offset === undefined) return;
-    this.position.forgetGaps();
-    this.processor.sought?.();
-    this.retries.clear();
-    this.notes.clear();
-    this.saves.discard();
-    this.feed.ahead.seek(offset);
-  }
-
-  /** An offset after the end must not become the cursor: the group would skip the next records. */
-  #reachSought(): void {
-    const offset = this.#unreachedOffset;
-    if (offset === undefined || this.#isLost || offset > Math.max(this.cursor, this.feed.ahead.endOffset ?? 0)) return;
-    this.letters.sought(this.cursor, offset);
-    this.#repeated = { start: offset, end: Math.max(this.#repeated.end, this.cursor) };
-    this.position.offset = offset;
-    this.#unreachedOffset = undefined;
-  }
-
-  /** Lets timers and other events of the process run. */
-  async #rest(): Promise<void> {
-    await sleep(0, this.#with.world.clock);
-    this.#beginSlice();
-  }
-
-  #beginSlice(): void {
-    this.#sliceEndMs = this.#with.world.clock.monotonicMs() + sliceMs;
+  get #hasLanes(): boolean {
+    return this.processor.progress !== undefined;
   }
 }

@@ -3,7 +3,8 @@ import type { Clock } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import type { ConsumerEvents } from './consumer-events.js';
 import { HandlerLimit } from './handler-limit.js';
-import type { LogWorker, Partners, UnfinishedSeek } from './log-worker.js';
+import type { UnfinishedSeek } from './log-seek.js';
+import type { LogWorker, Partners } from './log-worker.js';
 
 interface WorkedLog extends Partners {
   readonly workers: Set<LogWorker>;
