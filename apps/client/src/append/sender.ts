@@ -6,15 +6,11 @@ import { closed, isWorthWaiting, namesPartitions, refused, tooLarge, tooLate, un
 import type { Appended, AppendedBatch } from '../public/record.js';
 import { Deadlines, fixedTimeouts, type Timeouts } from './deadlines.js';
 import { InFlight, type ProducerIdentity, type Transport } from './in-flight.js';
+import { Intake } from './intake.js';
 import { PendingAppends, type SenderSettings } from './pending-appends.js';
-import {
-  type AppendMethod,
-  type BatchPosition,
-  PendingAppend,
-  type PendingBatch,
-  type SenderObserver,
-} from './pending-batch.js';
+import type { BatchPosition, PendingAppend, PendingBatch, SenderObserver } from './pending-batch.js';
 import { Refusals } from './refusals.js';
+import { SizeLimit } from './size-limit.js';
 import { type NewAppend, type Recall, Unsent } from './unsent.js';
 
 export interface SenderComponents {
@@ -87,8 +83,8 @@ type Phase = 'closed' | 'opening' | 'ready' | 'draining' | 'waiting' | 'over';
  * sends newer batches. The log refuses late batches of the older epoch. So no older record can
  * appear after a newer one, and none twice.
  *
- * {@link PendingAppends} accepts an append. It waits in {@link Unsent}, and then in
- * {@link InFlight} for its outcome. {@link Refusals} and {@link Deadlines} decide which ones fail.
+ * {@link Intake} accepts an append. It waits in {@link Unsent}, and then in {@link InFlight} for
+ * its outcome. {@link Refusals} and {@link Deadlines} decide which ones fail.
  */
 export class Sender {
   /** Set if the log is a partition, and gets records by their keys. */
@@ -102,6 +98,8 @@ export class Sender {
   /** Batches with a sequence. */
   readonly #inFlight: InFlight;
   readonly #appends: PendingAppends;
+  readonly #intake: Intake;
+  readonly #sizeLimit: SizeLimit;
   readonly #refusals: Refusals;
   readonly #deadlines: Deadlines;
   readonly #timeouts: Timeouts;
@@ -113,8 +111,6 @@ export class Sender {
   #seenMs = 0;
   #wasOpen = false;
   #isPumpDue = false;
-  /** The newest append, while further calls of this turn may join it. */
-  #joinable: PendingAppend | undefined;
   /**
    * Whether the producer must be given up once all responses have arrived, and the error that
    * caused it.
@@ -127,9 +123,6 @@ export class Sender {
   #hasAnswered = false;
   #watchers: (() => void)[] = [];
   #onRecalled: Recall | undefined;
-  /** Start of the last request for the cluster's size limit, by the monotonic clock. */
-  #limitAskedMs = Number.NEGATIVE_INFINITY;
-  #isAskingLimit = false;
   readonly #duePump = (): void => {
     this.#isPumpDue = false;
     this.#pump();
@@ -144,6 +137,15 @@ export class Sender {
     this.#inFlight = new InFlight(this.#unsent, components);
     this.#appends = new PendingAppends(settings.mode, this.#unsent, () => this.#afterExpiring());
     const { clock, transport, observer } = components;
+    this.#intake = new Intake({
+      ...{ appends: this.#appends, unsent: this.#unsent, clock, observer },
+      onAdded: () => {
+        this.#schedulePump();
+        this.#deadlines.watch();
+      },
+      onRefused: (error) => this.#refuseCall(error),
+    });
+    this.#sizeLimit = new SizeLimit({ transport, clock, onRefreshed: () => this.#pump() });
     this.#refusals = new Refusals(settings, { appends: this.#appends, unsent: this.#unsent, observer });
     this.#deadlines = new Deadlines(settings, {
       clock,
@@ -221,7 +223,7 @@ export class Sender {
   append(record: RecordInput, expectedOffset?: number, signal?: AbortSignal, partition?: number): Promise<Appended> {
     if (expectedOffset === undefined && signal === undefined)
       return this.enqueue('append', record, partition).nextPromise();
-    return this.#add('append', [record], partition, expectedOffset, signal).nextPromise();
+    return this.#intake.add('append', [record], partition, expectedOffset, signal).nextPromise();
   }
 
   /** As {@link append}, but many records share the promise, and one call of `onFailed`. */
@@ -231,25 +233,14 @@ export class Sender {
     return acknowledged;
   }
 
-  /** Adds a record to the newest append if their calls are alike, and otherwise to a new one. */
+  /** See {@link Intake.join}. */
   enqueue(method: 'append' | 'write', record: RecordInput, partition?: number): PendingAppend {
-    const newest = this.#joinable;
-    const isAlike =
-      newest?.method === method &&
-      newest.partition === partition &&
-      newest.trace === this.#with.observer?.activeTrace?.();
-    if (isAlike && this.#appends.join(newest, this.#traced(record, newest))) return newest;
-    const entry = this.#add(method, [record], partition);
-    if (entry.batch !== undefined) this.#joinable = entry;
-    return entry;
+    return this.#intake.join(method, record, partition);
   }
 
-  /** Lets no later record join the newest append. */
+  /** See {@link Intake.seal}. */
   seal(): void {
-    const entry = this.#joinable;
-    this.#joinable = undefined;
-    // The calls that have joined did not read the clock, and must not time out early.
-    if (entry !== undefined && entry.count > 1) entry.sinceMs = this.#with.clock.monotonicMs();
+    this.#intake.seal();
   }
 
   /** Appends one or more records in the same batch, like {@link append}. */
@@ -259,7 +250,8 @@ export class Sender {
     signal?: AbortSignal,
     partition?: number,
   ): Promise<AppendedBatch> {
-    return this.#add('appendBatch', records, partition, expectedOffset, signal).nextPromise() as Promise<AppendedBatch>;
+    const entry = this.#intake.add('appendBatch', records, partition, expectedOffset, signal);
+    return entry.nextPromise() as Promise<AppendedBatch>;
   }
 
   /**
@@ -466,34 +458,10 @@ export class Sender {
     this.#with.transport.reset();
   }
 
-  #add(
-    method: AppendMethod,
-    records: readonly RecordInput[],
-    partition: number | undefined,
-    expectedOffset?: number,
-    signal?: AbortSignal,
-  ): PendingAppend {
-    this.seal();
-    const entry = new PendingAppend(method, records.length, partition, this.#with.clock.monotonicMs());
-    const refusal = this.#appends.refusalOf(signal);
-    if (refusal !== undefined) {
-      // A later append would leave a gap in the stream.
-      if (this.#settings.mode === 'stream' && this.end === undefined) this.failed(refusal);
-      else this.#appends.remember(refusal);
-      entry.isOver = true;
-      entry.reject(refusal);
-      return entry;
-    }
-    entry.trace = this.#with.observer?.activeTrace?.();
-    this.#appends.add(entry, signal);
-    this.#unsent.add({ entry, records: records.map((record) => this.#traced(record, entry)), expectedOffset });
-    this.#schedulePump();
-    this.#deadlines.watch();
-    return entry;
-  }
-
-  #traced(record: RecordInput, { trace }: PendingAppend): RecordInput {
-    return (trace && this.#with.observer?.traced?.(record, trace)) ?? record;
+  #refuseCall(refusal: CommitlogError): void {
+    // A later append would leave a gap in the stream.
+    if (this.#settings.mode === 'stream' && this.end === undefined) this.failed(refusal);
+    else this.#appends.remember(refusal);
   }
 
   #refuseInvalid({ entry, records }: NewAppend, cause: unknown): void {
@@ -526,10 +494,11 @@ export class Sender {
     while (this.#phase === 'ready' && this.#onRecalled === undefined) {
       const batch = this.#unsent.batches[0];
       if (batch === undefined || !this.#inFlight.maySend(batch, this.#identity!, isUrgent)) return;
-      if (this.#waitsForLimit(batch)) return;
+      const size = this.#sizeLimit.check(batch);
+      if (size === 'asking') return;
       if (this.#inFlight.isEmpty && this.#with.transport.admits?.('send') === false) return;
       this.#unsent.shift();
-      if (batch.byteLength <= this.#with.transport.batchBytesMax) this.#inFlight.send(batch, this.#identity!);
+      if (size === 'fits') this.#inFlight.send(batch, this.#identity!);
       else this.#refuseTooLarge(batch);
     }
   }
@@ -544,24 +513,6 @@ export class Sender {
     this.#identity = undefined;
     this.#phase = 'closed';
     this.#reset();
-  }
-
-  /**
-   * Asks the cluster for its size limit before a batch is refused as too large, because the limit
-   * may have been raised. One request serves all appends that began before it.
-   */
-  #waitsForLimit(batch: PendingBatch): boolean {
-    const { transport, clock } = this.#with;
-    if (batch.byteLength <= transport.batchBytesMax || transport.refreshLimit === undefined) return false;
-    if (!this.#isAskingLimit && batch.entries[0]!.sinceMs > this.#limitAskedMs) {
-      this.#isAskingLimit = true;
-      this.#limitAskedMs = clock.monotonicMs();
-      transport.refreshLimit(() => {
-        this.#isAskingLimit = false;
-        this.#pump();
-      });
-    }
-    return this.#isAskingLimit;
   }
 
   /** A server of an older release would end the stream, and with it the appends of others. */
