@@ -1,4 +1,4 @@
-import { type Clock, type Files, isError, sleep, type Timer } from '@commitlog/runtime';
+import { type Clock, type Files, isError, repeat, sleep, type Timer } from '@commitlog/runtime';
 import { AuthError, wordsOf } from './errors.js';
 import { readSmallFile, type SmallFile } from './small-file.js';
 
@@ -55,7 +55,6 @@ export class WatchedFiles {
   /** The reason for which `#judged` was refused. */
   #refusedFor: string | undefined;
   #timer: Timer | undefined;
-  #isStarted = false;
   /**
    * Settles when the work under way is done: files are read and applied by one caller at a time.
    */
@@ -93,25 +92,15 @@ export class WatchedFiles {
   }
 
   start(): void {
-    if (this.#isStarted) return;
-    this.#isStarted = true;
-    this.#schedule();
+    const poll = (): Promise<void> => this.#inTurn(() => this.#poll());
+    this.#timer ??= repeat({ everyMs: this.#settings.pollMs }, this.#components.clock, poll);
   }
 
   /** Stops polling, and waits for a poll that is under way. */
   async stop(): Promise<void> {
-    this.#isStarted = false;
     this.#timer?.cancel();
+    this.#timer = undefined;
     await this.#turn;
-  }
-
-  #schedule(): void {
-    if (!this.#isStarted) return;
-    // After a stop and start during a poll, there is a timer already.
-    this.#timer?.cancel();
-    this.#timer = this.#components.clock.after(this.#settings.pollMs, () => {
-      void this.#inTurn(() => this.#poll()).then(() => this.#schedule());
-    });
   }
 
   #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {

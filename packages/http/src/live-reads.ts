@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '@commitlog/runtime';
+import { type Clock, repeat, type Timer } from '@commitlog/runtime';
 
 /** A response that waits for new records. */
 export interface LiveRead {
@@ -28,7 +28,7 @@ export class LiveReads {
       return;
     }
     this.#reads.add(read);
-    if (this.#timer === undefined) this.#tickLater();
+    this.#timer ??= repeat({ everyMs: tickMs }, this.#clock, () => this.#tick());
   }
 
   delete(read: LiveRead): void {
@@ -41,11 +41,10 @@ export class LiveReads {
     for (const read of this.#reads) read.end();
   }
 
-  #tickLater(): void {
-    this.#timer = this.#clock.after(tickMs, () => {
-      this.#timer = undefined;
-      for (const read of this.#reads) read.onTick?.();
-      if (this.#reads.size > 0 && !this.#isStopped) this.#tickLater();
-    });
+  #tick(): void {
+    for (const read of this.#reads) read.onTick?.();
+    if (this.#reads.size > 0) return;
+    this.#timer?.cancel();
+    this.#timer = undefined;
   }
 }

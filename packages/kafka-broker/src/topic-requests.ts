@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { ApiError } from '@commitlog/api';
 import type { Broker, Session } from '@commitlog/broker';
 import { KafkaError } from '@commitlog/kafka';
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, withTimeout } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import { kafkaErrorOf } from './errors.js';
 import { Pace } from './pace.js';
@@ -37,20 +37,11 @@ export async function withDeadline<T>(
   { broker, clock }: TopicRequestComponents,
   work: (session: Session, signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  caller.signal.throwIfAborted();
-  // Not `AbortSignal.any`: Node.js 20 would remember all requests of the connection.
-  const limit = new AbortController();
-  const { signal } = limit;
-  setMaxListeners(0, signal);
-  const abort = (): void => limit.abort(caller.signal.reason);
-  caller.signal.addEventListener('abort', abort, { once: true });
-  const timer = clock.after(waitMs, () => limit.abort(new ApiError('DEADLINE_EXCEEDED', `no answer in ${waitMs} ms`)));
-  try {
-    return await work(broker.session({ ...caller, signal, deadlineMs: clock.wallMs() + waitMs }), signal);
-  } finally {
-    timer.cancel();
-    caller.signal.removeEventListener('abort', abort);
-  }
+  const reason = (): ApiError => new ApiError('DEADLINE_EXCEEDED', `no answer in ${waitMs} ms`);
+  return await withTimeout({ timeoutMs: waitMs, reason, signal: caller.signal }, clock, (signal) => {
+    setMaxListeners(0, signal);
+    return work(broker.session({ ...caller, signal, deadlineMs: clock.wallMs() + waitMs }), signal);
+  });
 }
 
 /** Handles one topic after the other, so that a request cannot flood the catalog. */

@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { ApiError } from '@commitlog/api';
 import type { Broker, Caller, Session } from '@commitlog/broker';
-import { type Clock, TaskLimit, untilAborted } from '@commitlog/runtime';
+import { type Clock, TaskLimit, untilAborted, withTimeout } from '@commitlog/runtime';
 import { readClosed } from './end-watches.js';
 import type { PartitionReader } from './partition-reader.js';
 
@@ -43,23 +43,22 @@ export class TrimCheck {
   /** Asks the nodes that store the logs. Without an answer, the records are dropped too. */
   async checkRemote(readers: readonly PartitionReader[]): Promise<void> {
     const { broker, caller, clock } = this.#with;
-    const late = new AbortController();
-    const { signal } = late;
-    setMaxListeners(0, signal);
-    const timer = clock.after(askMsMax, () => late.abort(readClosed));
-    const session = broker.session({ ...caller, signal });
-    const asking = new TaskLimit(askingMax);
-    const check = async (reader: PartitionReader): Promise<void> => {
-      try {
-        signal.throwIfAborted();
-        if (await untilAborted(isTrimmed(reader, session), signal)) reader.drop();
-      } catch (error) {
-        if (!(error instanceof ApiError)) throw error;
-        // If the error lasts, the next read reports it.
-        reader.drop();
-      }
-    };
-    await Promise.all(readers.map((reader) => asking.run(() => check(reader)))).finally(() => timer.cancel());
+    await withTimeout({ timeoutMs: askMsMax, reason: () => readClosed }, clock, async (signal) => {
+      setMaxListeners(0, signal);
+      const session = broker.session({ ...caller, signal });
+      const asking = new TaskLimit(askingMax);
+      const check = async (reader: PartitionReader): Promise<void> => {
+        try {
+          signal.throwIfAborted();
+          if (await untilAborted(isTrimmed(reader, session), signal)) reader.drop();
+        } catch (error) {
+          if (!(error instanceof ApiError)) throw error;
+          // If the error lasts, the next read reports it.
+          reader.drop();
+        }
+      };
+      await Promise.all(readers.map((reader) => asking.run(() => check(reader))));
+    });
   }
 }
 

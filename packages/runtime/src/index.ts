@@ -41,9 +41,13 @@ export type { Address, ByteStream, DatagramSocket, Datagrams, StreamListener, St
 export { NewFiles } from './new-files.js';
 export { byteUnits, exactText, isWithoutUnit, parseQuantity, quantityText, timeUnits, type Units } from './quantity.js';
 export { type Random, randomBelow } from './random.js';
+/** @internal */
+export { type Repetition, repeat } from './repeat.js';
 export { exposureOf } from './secret-file.js';
 export { TaskLimit } from './task-limit.js';
 export { decodeText } from './text-file.js';
+/** @internal */
+export { withTimeout } from './timeout.js';
 export { collectInTurns, visitInTurns } from './turns.js';
 export { untilAborted } from './until-aborted.js';
 export { Wakeup } from './wakeup.js';

@@ -3,7 +3,7 @@ import type { Features } from '@commitlog/api/peer';
 import { AuthError, subjectOf, type Tokens } from '@commitlog/auth/server';
 import type { Action, Broker, Session } from '@commitlog/broker';
 import { groupPermissionsText, needsUpgrade } from '@commitlog/broker/internal';
-import { type Clock, untilAborted } from '@commitlog/runtime';
+import { type Clock, untilAborted, withTimeout } from '@commitlog/runtime';
 
 export interface CreateTokenComponents {
   readonly broker: Pick<Broker, 'session'>;
@@ -95,13 +95,12 @@ async function scopeOf(
   const pattern = `${name}/*`;
   // A denial must not tell a stranger that the log exists.
   if (name.endsWith('*') || permissions.filter('any', [name, pattern]).length === 0) return { pattern: name };
-  const late = new AbortController();
-  const timer = clock.after(lookupMsMax, () => late.abort());
   // Tokens are also needed while the catalog has no leader, and in a cluster without a catalog.
-  const found = await untilAborted(names.find(name, 'current'), late.signal)
+  const found = await withTimeout({ timeoutMs: lookupMsMax }, clock, (late) =>
+    untilAborted(names.find(name, 'current'), late),
+  )
     .catch(() => names.find(name))
     .catch(() => undefined);
-  timer.cancel();
   return found?.partitioned === undefined ? { pattern: name } : { pattern, partitions: found.logs };
 }
 

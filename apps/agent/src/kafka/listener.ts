@@ -13,7 +13,7 @@ import {
   type Side,
   type TopicCreation,
 } from '@commitlog/kafka-broker';
-import { type Address, type Logger, type Random, type Timer, Wakeup } from '@commitlog/runtime';
+import { type Address, type Logger, type Random, repeat, type Timer, Wakeup } from '@commitlog/runtime';
 import type { ClusterNode } from '../assembly/cluster-node.js';
 import { brokerIdOf } from '../assembly/kafka-id.js';
 import { kafkaAddressOf, kafkaSides } from '../configuration/kafka-sides.js';
@@ -122,7 +122,9 @@ export class KafkaListener {
       const message = `the advertised addresses are too long for gossip: use shorter names, or the hosts of advertise and external.advertise for Kafka's clients, too`;
       throw new AgentError('settings', message, { cause });
     }
-    this.#checkStallsLater();
+    this.#stallCheck = repeat({ everyMs: stallMs }, this.#with.clock, () => {
+      for (const connection of [...this.#connections]) connection.closeIfStalled();
+    });
     void this.#register();
   }
 
@@ -226,13 +228,6 @@ export class KafkaListener {
       metrics.problem('defect');
       logger.error({ client, error: reason }, 'a request of a Kafka client failed');
     }
-  }
-
-  #checkStallsLater(): void {
-    this.#stallCheck = this.#with.clock.after(stallMs, () => {
-      this.#checkStallsLater();
-      for (const connection of [...this.#connections]) connection.closeIfStalled();
-    });
   }
 }
 

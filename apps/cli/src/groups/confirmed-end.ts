@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { blockingText } from '@commitlog/api';
 import type { Commitlog, CommitlogError, Consumer } from '@commitlog/client';
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, withTimeout } from '@commitlog/runtime';
 import { pause } from '../pause.js';
 import { age, some } from '../presentation/quantity.js';
 import { deniedLogs, matchingLogs, waitingPartitions } from './matching-logs.js';
@@ -160,11 +160,11 @@ export class ConfirmedEnd {
   /** The coordinator never assigns a log that this client may not consume. */
   async #dropDenied(signal: AbortSignal): Promise<void> {
     const { client, clock } = this.#with;
-    const timeout = new AbortController();
-    const timer = clock.after(this.#settings.deadlineMs / 2, () => timeout.abort());
-    const either = AbortSignal.any([signal, timeout.signal]);
-    setMaxListeners(0, either);
-    const denied = await deniedLogs(client, this.#unowned, either).finally(() => timer.cancel());
+    const denied = await withTimeout({ timeoutMs: this.#settings.deadlineMs / 2 }, clock, (late) => {
+      const either = AbortSignal.any([signal, late]);
+      setMaxListeners(0, either);
+      return deniedLogs(client, this.#unowned, either);
+    });
     for (const log of denied) this.#denied.add(log);
     this.#unowned = this.#unowned.filter((log) => !this.#denied.has(log));
   }

@@ -1,4 +1,4 @@
-import type { Clock, Files, Timer } from '@commitlog/runtime';
+import { type Clock, type Files, repeat, type Timer } from '@commitlog/runtime';
 import type { ServerCredentials } from '@grpc/grpc-js';
 import type { Audit } from '../audit.js';
 import { listFileBytesMax } from '../crl/list-file.js';
@@ -235,9 +235,8 @@ export class ServerTls {
 
   /** Starts to watch files and connections. */
   start(): void {
-    if (this.#sweep !== undefined) return;
     this.#watched.start();
-    this.#scheduleSweep();
+    this.#sweep ??= repeat({ everyMs: this.#settings.sweepMs }, this.#clock, () => this.#endUntrusted());
   }
 
   /** Stops watching. Connections stay open until their server stops. */
@@ -370,13 +369,6 @@ export class ServerTls {
     if (this.#endIfUntrusted(connection, peer)) return;
     this.#peers.set(connection, peer);
     connection.onClose(() => this.#peers.delete(connection));
-  }
-
-  #scheduleSweep(): void {
-    this.#sweep = this.#clock.after(this.#settings.sweepMs, () => {
-      this.#endUntrusted();
-      this.#scheduleSweep();
-    });
   }
 
   #endUntrusted(): void {

@@ -1,6 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import type { ServedLog } from '@commitlog/replicated-log';
-import type { Clock, Timer } from '@commitlog/runtime';
+import { type Clock, repeat, type Timer } from '@commitlog/runtime';
 import { ReadScope, type ReadWatch } from '../calls/read-scope.js';
 
 export type Replica = Pick<ServedLog['member'], 'appliedIndex' | 'isLeader' | 'status'>;
@@ -43,7 +43,7 @@ export class StallWatch {
         appliedIndex: replicaOf().appliedIndex,
         stalledSinceMs: undefined,
       };
-      if (this.#reads.size === 0) this.#checkLater();
+      if (this.#reads.size === 0) this.#timer = repeat({ everyMs: checkEveryMs }, this.#clock, () => this.#checkAll());
       this.#reads.add(watched);
       return () => {
         this.#reads.delete(watched);
@@ -70,12 +70,9 @@ export class StallWatch {
     }
   }
 
-  #checkLater(): void {
-    this.#timer = this.#clock.after(checkEveryMs, () => {
-      this.#checkLater();
-      const nowMs = this.#clock.monotonicMs();
-      for (const read of this.#reads) check(read, nowMs);
-    });
+  #checkAll(): void {
+    const nowMs = this.#clock.monotonicMs();
+    for (const read of this.#reads) check(read, nowMs);
   }
 }
 

@@ -2,7 +2,7 @@ import { ApiError } from '@commitlog/api';
 import type { Catalog, CatalogLog } from '@commitlog/catalog';
 import { isForksOnly, isSealed, type LogChanges, mayLackSeal } from '@commitlog/catalog/internal';
 import type { ServedLog } from '@commitlog/replicated-log';
-import { type Clock, type Timer, untilAborted } from '@commitlog/runtime';
+import { type Clock, repeat, untilAborted, withTimeout } from '@commitlog/runtime';
 import { withCatalog } from '../calls/catalog-errors.js';
 import type { ReadWatch } from '../calls/read-scope.js';
 
@@ -35,11 +35,10 @@ export class NameWatch {
    */
   async catchUp(name: string): Promise<void> {
     const { logs, clock } = this.#with;
-    const late = new AbortController();
     const message = `a log "${name}" was deleted, and this node cannot reach the catalog of logs: try another node`;
-    const timer = clock.after(catchUpMsMax, () => late.abort(new ApiError('NO_LEADER', message, { retryAfterMs })));
+    const reason = (): ApiError => new ApiError('NO_LEADER', message, { retryAfterMs });
     const found = withCatalog(() => logs()!.catalog.find(name, { isCurrent: true }));
-    await untilAborted(found, late.signal).finally(() => timer.cancel());
+    await withTimeout({ timeoutMs: catchUpMsMax, reason }, clock, (late) => untilAborted(found, late));
   }
 
   /**
@@ -90,21 +89,15 @@ export class NameWatch {
     const { logs, clock } = this.#with;
     const { id, name } = log;
     return (abort) => {
-      let timer: Timer | undefined;
-      const check = async (): Promise<void> => {
+      // Without its copy of the catalog, this node is about to stop.
+      const onError = (): void => timer.cancel();
+      const timer = repeat({ everyMs: nameCheckMs, onError }, clock, async () => {
         const entry = await logs()?.catalog.find(name, { hasForksOnly: hasForksOnly || isForksOnly(log) });
-        if (entry?.log.id !== id) abort(lostName(name));
-        else if (timer !== undefined) checkLater();
-      };
-      const checkLater = (): void => {
-        // Without its copy of the catalog, this node is about to stop.
-        timer = clock.after(nameCheckMs, () => void check().catch(() => {}));
-      };
-      checkLater();
-      return () => {
-        timer?.cancel();
-        timer = undefined;
-      };
+        if (entry?.log.id === id) return;
+        timer.cancel();
+        abort(lostName(name));
+      });
+      return () => timer.cancel();
     };
   }
 }

@@ -1,4 +1,4 @@
-import { type Clock, type Logger, sleep } from '@commitlog/runtime';
+import { type Clock, type Logger, repeat, type Timer } from '@commitlog/runtime';
 import type { PartitionedLogs } from './partitioned-logs.js';
 
 export interface TaskSweeperComponents {
@@ -21,35 +21,30 @@ export class TaskSweeper {
   readonly #stopped = new AbortController();
   /** The last revision of each open task, and the number of sweeps that have seen it. */
   #seen: ReadonlyMap<string, { readonly revision: number; readonly sweeps: number }> = new Map();
-  #isStarted = false;
+  #timer: Timer | undefined;
 
   constructor(components: TaskSweeperComponents) {
     this.#with = components;
   }
 
   start(): void {
-    if (!this.#isStarted) void this.#sweepRegularly();
-    this.#isStarted = true;
+    if (this.#stopped.signal.aborted) return;
+    const { partitioned, isLeader, clock, logger } = this.#with;
+    const onError = (error: unknown): void =>
+      logger.debug({ error }, 'could not check the partitioned logs: trying again');
+    let removedMs = clock.monotonicMs();
+    this.#timer ??= repeat({ everyMs: sweepEveryMs, runsAtOnce: true, onError }, clock, async () => {
+      if (!isLeader()) return;
+      await this.#sweep();
+      if (clock.monotonicMs() - removedMs < removeEveryMs) return;
+      removedMs = clock.monotonicMs();
+      await partitioned.removeEmpty();
+    });
   }
 
   stop(): void {
     this.#stopped.abort();
-  }
-
-  async #sweepRegularly(): Promise<void> {
-    const { partitioned, isLeader, clock, logger } = this.#with;
-    const { signal } = this.#stopped;
-    for (let removedMs = clock.monotonicMs(); !signal.aborted; await sleep(sweepEveryMs, clock, signal)) {
-      if (!isLeader()) continue;
-      try {
-        await this.#sweep();
-        if (clock.monotonicMs() - removedMs < removeEveryMs) continue;
-        removedMs = clock.monotonicMs();
-        await partitioned.removeEmpty();
-      } catch (error) {
-        logger.debug({ error }, 'could not check the partitioned logs: trying again');
-      }
-    }
+    this.#timer?.cancel();
   }
 
   async #sweep(): Promise<void> {

@@ -6,7 +6,7 @@ import { LogError } from '@commitlog/log';
 import { storageOf } from '@commitlog/raft';
 import { baseOffsetOf, headerBytes, lengthOf, nextOffsetOf } from '@commitlog/record';
 import { ReplicatedLog, ReplicatedLogError, type ServedLog } from '@commitlog/replicated-log';
-import { type Clock, untilAborted } from '@commitlog/runtime';
+import { type Clock, untilAborted, withTimeout } from '@commitlog/runtime';
 import { isPlaced, readEntry } from '../records/catalog-records.js';
 import type { CatalogLog } from '../records/catalog-types.js';
 import { endsById } from '../replicas/group-logs.js';
@@ -129,15 +129,11 @@ export class Inspection implements Inspector {
   }
 
   async #isConfirmed(replica: ServedLog): Promise<boolean> {
-    const late = new AbortController();
-    const timer = this.#with.clock.after(confirmMsMax, () => late.abort());
     try {
-      await untilAborted(replica.confirm(), late.signal);
+      await withTimeout({ timeoutMs: confirmMsMax }, this.#with.clock, (late) => untilAborted(replica.confirm(), late));
       return true;
     } catch {
       return false;
-    } finally {
-      timer.cancel();
     }
   }
 }

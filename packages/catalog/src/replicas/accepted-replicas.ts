@@ -1,5 +1,5 @@
 import type { AcceptedMark } from '@commitlog/cluster/internal';
-import { sleep, untilAborted } from '@commitlog/runtime';
+import { sleep, untilAborted, withTimeout } from '@commitlog/runtime';
 import type { ContinuationComponents } from './continuation.js';
 import { ShortenedLogs, type ShortenedLogsComponents } from './shortened-logs.js';
 
@@ -41,11 +41,8 @@ export class AcceptedReplicas {
     // Once the replicas have been open, they no longer show where the logs ended.
     if (!mark.hasEnds) await this.#insistOn(async () => await mark.addEnds(await this.#shortened.find()));
     this.#rewinding = this.#insistOn(() => this.#rewind());
-    const late = new AbortController();
-    const timer = clock.after(waitMsMax, () => late.abort());
     // It goes on in the background.
-    await untilAborted(this.#rewinding, late.signal).catch(() => {});
-    timer.cancel();
+    await withTimeout({ timeoutMs: waitMsMax }, clock, (late) => untilAborted(this.#rewinding, late)).catch(() => {});
     this.#isHolding = signal.aborted;
   }
 

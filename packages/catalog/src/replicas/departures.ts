@@ -2,7 +2,7 @@ import type { SystemStore } from '@commitlog/cluster';
 import { newId } from '@commitlog/cluster/internal';
 import { nodeOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
-import type { Clock, Logger, Random, Timer } from '@commitlog/runtime';
+import { type Clock, type Logger, type Random, repeat, type Timer } from '@commitlog/runtime';
 import { rewriting } from '../logs/deletion.js';
 import { defaultSettings } from '../logs/log-settings.js';
 import { type Nodes, promisedVoters } from '../placement/placement.js';
@@ -58,14 +58,16 @@ export class Departures {
   readonly #moving: Set<string> = new Set();
   /** Released logs whose records must leave the files, each with the entry that removed them. */
   readonly #erasing: Map<string, number> = new Map();
+  readonly #sweeper: Timer;
   #timer: Timer | undefined;
-  #sweeper: Timer | undefined;
   #isStopped = false;
 
   constructor(init: DeparturesInit, components: DeparturesComponents) {
     this.#init = init;
     this.#with = components;
-    this.#sweepLater();
+    // After an error, the next sweep continues.
+    const settings = { everyMs: sweepEveryMs, mayOverlap: true, onError: (): void => {} };
+    this.#sweeper = repeat(settings, components.clock, () => this.#sweep());
   }
 
   /** Call this when a log has changed, in the group or in the catalog. */
@@ -88,7 +90,7 @@ export class Departures {
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
-    this.#sweeper?.cancel();
+    this.#sweeper.cancel();
   }
 
   get #isActive(): boolean {
@@ -229,14 +231,6 @@ export class Departures {
     if (!(await store.transact(change)).succeeded) return;
     this.#moving.add(id);
     logger.info({ log: name, reason, bytes: group.carriedSize(id)?.bytes ?? 0 }, 'a log moves to a group of its own');
-  }
-
-  #sweepLater(): void {
-    this.#sweeper = this.#with.clock.after(sweepEveryMs, () => {
-      this.#sweepLater();
-      // The next sweep continues.
-      this.#sweep().catch(() => {});
-    });
   }
 
   /** The group remembers a log that has left, for as long as a node may still ask for it. */

@@ -1,5 +1,5 @@
 import type { SystemStore } from '@commitlog/cluster';
-import type { Clock, Logger, Timer } from '@commitlog/runtime';
+import { type Clock, type Logger, repeat, type Timer } from '@commitlog/runtime';
 import { encodeLog, keys, readEntry } from '../records/catalog-records.js';
 import type { CatalogLog } from '../records/catalog-types.js';
 import { transact } from '../records/transact.js';
@@ -48,12 +48,9 @@ export class LogLoads {
 
   start(): void {
     if (this.#stopped.signal.aborted) return;
-    this.#timer = this.#with.clock.after(everyMs, () => {
-      this.start();
-      void this.#check().catch((error: unknown) => {
-        this.#with.logger.debug({ error }, 'could not note the loads of the logs: trying again later');
-      });
-    });
+    const onError = (error: unknown): void =>
+      this.#with.logger.debug({ error }, 'could not note the loads of the logs: trying again later');
+    this.#timer ??= repeat({ everyMs, mayOverlap: true, onError }, this.#with.clock, () => this.#check());
   }
 
   stop(): void {

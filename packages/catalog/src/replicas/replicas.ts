@@ -11,7 +11,7 @@ import {
   Reserve,
   type ServedLog,
 } from '@commitlog/replicated-log';
-import { sleep, TaskLimit, untilAborted } from '@commitlog/runtime';
+import { type Repetition, repeat, sleep, TaskLimit, untilAborted } from '@commitlog/runtime';
 import {
   entryOf,
   isForksOnly,
@@ -108,7 +108,7 @@ export class Replicas {
   readonly #accepted: AcceptedReplicas | undefined;
   #following: Promise<void> | undefined;
   #polling: Promise<void> | undefined;
-  #pruning: Promise<unknown> | undefined;
+  #pruning: readonly Repetition[] = [];
 
   constructor(init: HostedLogInit, components: ReplicasComponents) {
     this.#init = init;
@@ -181,10 +181,13 @@ export class Replicas {
 
   start(): void {
     this.#following ??= this.#follow();
-    this.#pruning ??= Promise.all([
-      this.#repeat(pruneEveryMs, () => this.#pruneCarried()),
-      this.#repeat(closeForgottenEveryMs, () => this.#closeForgotten()),
-    ]);
+    if (this.#pruning.length > 0 || this.#closed.signal.aborted) return;
+    // After an error, the next round tries again.
+    const onError = (): void => {};
+    this.#pruning = [
+      repeat({ everyMs: pruneEveryMs, onError }, this.#with.clock, () => this.#pruneCarried()),
+      repeat({ everyMs: closeForgottenEveryMs, onError }, this.#with.clock, () => this.#closeForgotten()),
+    ];
   }
 
   /**
@@ -356,7 +359,8 @@ export class Replicas {
 
   async close(): Promise<void> {
     this.#closed.abort(new Error('this node stops'));
-    await Promise.all([this.#following, this.#polling, this.#pruning]);
+    for (const each of this.#pruning) each.cancel();
+    await Promise.all([this.#following, this.#polling, ...this.#pruning.map((each) => each.untilIdle())]);
     await this.#accepted?.stopped();
     await Promise.all([...this.#logs.values()].map((log) => log.close()));
   }
@@ -397,15 +401,6 @@ export class Replicas {
         late.cancel();
         ring();
       });
-  }
-
-  async #repeat(everyMs: number, work: () => Promise<void>): Promise<void> {
-    const { signal } = this.#closed;
-    while (!signal.aborted) {
-      await sleep(everyMs, this.#with.clock, signal);
-      // After an error, the next round tries again.
-      if (!signal.aborted) await work().catch(() => {});
-    }
   }
 
   /** A watch does not report a log that has disappeared from the catalog. */

@@ -1,6 +1,6 @@
 import type { SystemStore } from '@commitlog/cluster';
 import { type Alarm, pagesOf } from '@commitlog/cluster/internal';
-import { type Clock, type Logger, Wakeup } from '@commitlog/runtime';
+import { type Clock, type Logger, Wakeup, withTimeout } from '@commitlog/runtime';
 import { entryOf, ownCopy, prefixes, readEntry, servedEntry } from '../records/catalog-records.js';
 import type { CatalogEntry } from '../records/catalog-types.js';
 import { decodeSeal, isPending, nameOf, type PendingSeal } from '../records/pending-seals.js';
@@ -68,19 +68,17 @@ export class Sealer {
    */
   async complete(seal: PendingSeal): Promise<boolean> {
     const { store, clock, logger } = this.#with;
-    const late = new AbortController();
-    const timer = clock.after(sealMsMax, () => late.abort());
-    const { signal } = late;
-    let isSealed = false;
-    try {
-      isSealed = await this.#seal(seal, signal);
-      if (isSealed)
-        await store.transact({ if: [isPending(seal)], do: [{ kind: 'delete', key: seal.key }] }, { signal });
-    } catch (error) {
-      logger.debug({ error, log: seal.log }, 'could not complete the seal of a deleted log: trying again');
-    }
-    timer.cancel();
-    return isSealed;
+    return await withTimeout({ timeoutMs: sealMsMax }, clock, async (signal) => {
+      let isSealed = false;
+      try {
+        isSealed = await this.#seal(seal, signal);
+        if (isSealed)
+          await store.transact({ if: [isPending(seal)], do: [{ kind: 'delete', key: seal.key }] }, { signal });
+      } catch (error) {
+        logger.debug({ error, log: seal.log }, 'could not complete the seal of a deleted log: trying again');
+      }
+      return isSealed;
+    });
   }
 
   /** Asks one node after the other. Earlier calls stay open, because a cut link gives no answer. */

@@ -1,7 +1,16 @@
 import type { ChannelCredentials } from '@commitlog/api';
 import { peerProtocol, type peerV1 } from '@commitlog/api/peer';
 import { FileStore, Keyring, type Member, Membership, type MembershipEvent, type Tags } from '@commitlog/membership';
-import type { Address, Clock, Datagrams, Files, Logger, Random, Timer } from '@commitlog/runtime';
+import {
+  type Address,
+  type Clock,
+  type Datagrams,
+  type Files,
+  type Logger,
+  type Random,
+  repeat,
+  type Timer,
+} from '@commitlog/runtime';
 import type { Identity } from '../identity/data-directory.js';
 import { GossipExchanges } from '../peers/gossip-exchanges.js';
 import { followsName, type GossipAddressInit, gossipAddress, type HostNames } from './gossip-address.js';
@@ -206,26 +215,16 @@ export class Gossip {
   /** Tells the other nodes when this node's name has moved to another address. */
   #followName(place: GossipAddressInit): void {
     const { clock, logger, hosts = noHosts } = this.#with;
-    const lookUp = async (): Promise<void> => {
+    const onError = (error: unknown): void =>
+      logger.warn({ error }, "gossip: cannot tell other nodes this node's new address");
+    this.#lookUp = repeat({ everyMs: lookUpEveryMs, onError }, clock, async () => {
       const membership = this.#membership!;
       const { host: current } = membership.self.address;
-      try {
-        const { told } = await gossipAddress({ ...place, current }, hosts);
-        if (this.#lookUp === undefined || told.host === current) return;
-        membership.setAddress(told);
-        logger.info({ address: told }, `gossip: ${place.advertise!.host} has moved from ${current} to ${told.host}`);
-      } catch (error) {
-        logger.warn({ error }, "gossip: cannot tell other nodes this node's new address");
-      }
-    };
-    const again = (): void => {
-      this.#lookUp = clock.after(lookUpEveryMs, () => {
-        void lookUp().then(() => {
-          if (this.#lookUp !== undefined) again();
-        });
-      });
-    };
-    again();
+      const { told } = await gossipAddress({ ...place, current }, hosts);
+      if (this.#lookUp === undefined || told.host === current) return;
+      membership.setAddress(told);
+      logger.info({ address: told }, `gossip: ${place.advertise!.host} has moved from ${current} to ${told.host}`);
+    });
   }
 
   async #listen(events: AsyncIterable<MembershipEvent>): Promise<void> {

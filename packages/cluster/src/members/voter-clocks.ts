@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '@commitlog/runtime';
+import { type Clock, repeat, type Timer } from '@commitlog/runtime';
 
 export interface VoterClocksComponents {
   /** This node's own clock. */
@@ -79,7 +79,7 @@ export class VoterClocks {
   }
 
   start(): void {
-    if (this.#timer === undefined) this.#check();
+    this.#timer ??= repeat({ everyMs: checkEveryMs, runsAtOnce: true }, this.#with.clock, () => this.#check());
   }
 
   stop(): void {
@@ -109,7 +109,6 @@ export class VoterClocks {
 
   #check(): void {
     const { clock, voters, askTime } = this.#with;
-    this.#timer = clock.after(checkEveryMs, () => this.#check());
     this.#voters = voters();
     for (const node of this.#voters) {
       const agrees = Math.abs(this.#leadMsOver(node) ?? Number.POSITIVE_INFINITY) <= clockToleranceMs;

@@ -1,5 +1,5 @@
 import { type MemberId, nodeOf } from '@commitlog/raft';
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, repeat, type Timer } from '@commitlog/runtime';
 
 /** This node's member of a Raft group. */
 export interface Follower {
@@ -15,7 +15,7 @@ const checkEveryMs = 50;
 export class PendingAnswers {
   readonly #clock: Clock;
   readonly #checks: Set<() => void> = new Set();
-  #isArmed = false;
+  #timer: Timer | undefined;
 
   constructor({ clock }: { readonly clock: Clock }) {
     this.#clock = clock;
@@ -37,18 +37,15 @@ export class PendingAnswers {
       this.#checks.add(check);
       answer.then(resolve, reject);
       answer.then(over, over);
-      this.#arm();
+      this.#timer ??= repeat({ everyMs: checkEveryMs }, this.#clock, () => this.#checkAll());
     });
   }
 
-  #arm(): void {
-    if (this.#isArmed || this.#checks.size === 0) return;
-    this.#isArmed = true;
-    this.#clock.after(checkEveryMs, () => {
-      this.#isArmed = false;
-      for (const check of this.#checks) check();
-      this.#arm();
-    });
+  #checkAll(): void {
+    for (const check of this.#checks) check();
+    if (this.#checks.size > 0) return;
+    this.#timer?.cancel();
+    this.#timer = undefined;
   }
 }
 

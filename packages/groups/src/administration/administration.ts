@@ -4,7 +4,7 @@ import { ownCopy } from '@commitlog/catalog/internal';
 import type { SystemStore } from '@commitlog/cluster';
 import { pagesOf, revisionOf } from '@commitlog/cluster/internal';
 import type { KeyValue } from '@commitlog/kv';
-import { type Clock, sleep, TaskLimit, untilAborted } from '@commitlog/runtime';
+import { type Clock, sleep, TaskLimit, untilAborted, withTimeout } from '@commitlog/runtime';
 import type { GroupAccess } from '../logs/group-access.js';
 import type { IndexedLog, LogIndex } from '../logs/log-index.js';
 import type { LogPositions } from '../logs/log-positions.js';
@@ -416,18 +416,17 @@ export class GroupAdministration {
     const { clock } = this.#with;
     const nowMs = clock.wallMs();
     const lags = new Map<string, Lag>();
-    const late = new AbortController();
-    const timer = clock.after(Math.min(Math.max(deadlineMs - nowMs, 0) / 2, lagsMsMax), () => late.abort());
-    const ask = async (cursor: CursorOf): Promise<void> => {
-      for await (const lag of this.#lagOf(cursor, nowMs, late.signal)) lags.set(cursor.log.id, lag);
-    };
-    try {
-      await untilAborted(Promise.all(cursors.map(ask)), late.signal);
-    } catch (error) {
-      if (!late.signal.aborted) throw error;
-    } finally {
-      timer.cancel();
-    }
+    const timeoutMs = Math.min(Math.max(deadlineMs - nowMs, 0) / 2, lagsMsMax);
+    await withTimeout({ timeoutMs }, clock, async (late) => {
+      const ask = async (cursor: CursorOf): Promise<void> => {
+        for await (const lag of this.#lagOf(cursor, nowMs, late)) lags.set(cursor.log.id, lag);
+      };
+      try {
+        await untilAborted(Promise.all(cursors.map(ask)), late);
+      } catch (error) {
+        if (!late.aborted) throw error;
+      }
+    });
     return lags;
   }
 

@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { ApiError, type Principal } from '@commitlog/api';
 import type { Broker, Session } from '@commitlog/broker';
 import { recordsFrom } from '@commitlog/record';
-import { type Clock, untilAborted } from '@commitlog/runtime';
+import { type Clock, untilAborted, withTimeout } from '@commitlog/runtime';
 import type { IndexedLog } from '../logs/log-index.js';
 
 export interface JobKeysComponents {
@@ -29,28 +29,26 @@ export async function readKeys(
   }: { readonly log: IndexedLog; readonly offsets: readonly number[]; readonly timeoutMs: number },
   { broker, principal, clock }: JobKeysComponents,
 ): Promise<ReadonlyMap<number, Buffer>> {
-  const late = new AbortController();
-  const { signal } = late;
-  setMaxListeners(0, signal);
-  const timer = clock.after(timeoutMs, () => late.abort());
-  const deadlineMs = clock.wallMs() + timeoutMs;
-  const session = broker.session({ principal, timesForwarded: 0, mayUse: () => true, signal, deadlineMs });
-  const keys = new Map<number, Buffer>();
-  const unread = new Set(offsets);
-  try {
-    for (const first of unread) {
-      for (const { offset, key } of recordsFrom(await untilAborted(batchAt(first, log, session), signal), first)) {
-        if (unread.delete(offset) && key !== undefined) keys.set(offset, Buffer.from(key.subarray(0, keyBytesMax)));
+  return await withTimeout({ timeoutMs }, clock, async (signal) => {
+    setMaxListeners(0, signal);
+    const deadlineMs = clock.wallMs() + timeoutMs;
+    const session = broker.session({ principal, timesForwarded: 0, mayUse: () => true, signal, deadlineMs });
+    const keys = new Map<number, Buffer>();
+    const unread = new Set(offsets);
+    try {
+      for (const first of unread) {
+        for (const { offset, key } of recordsFrom(await untilAborted(batchAt(first, log, session), signal), first)) {
+          if (unread.delete(offset) && key !== undefined) keys.set(offset, Buffer.from(key.subarray(0, keyBytesMax)));
+        }
       }
+    } catch (error) {
+      // The jobs are listed also while their log is unavailable.
+      if (!(error instanceof ApiError || signal.aborted)) throw error;
+    } finally {
+      session.close();
     }
-  } catch (error) {
-    // The jobs are listed also while their log is unavailable.
-    if (!(error instanceof ApiError || signal.aborted)) throw error;
-  } finally {
-    timer.cancel();
-    session.close();
-  }
-  return keys;
+    return keys;
+  });
 }
 
 /** @returns no bytes if retention has removed the record */

@@ -16,7 +16,7 @@ import {
   records,
   replayGroupOf,
 } from '@commitlog/record';
-import { bufferOf, TaskLimit, untilAborted } from '@commitlog/runtime';
+import { bufferOf, TaskLimit, untilAborted, withTimeout } from '@commitlog/runtime';
 import type { GroupCoordinator } from '../coordinator.js';
 import { type Owner, ownedCursor } from '../members/ownership.js';
 import { lettersIdOf } from '../members/replay-members.js';
@@ -275,12 +275,8 @@ export class DeadLetters {
   /** @returns no count for logs that do not answer in time */
   async #count(wanted: readonly Counted[], timeMs: number): Promise<readonly (number | undefined)[]> {
     const { clock, principal } = this.#with;
-    const late = new AbortController();
-    const { signal } = late;
-    setMaxListeners(0, signal);
-    const timer = clock.after(Math.max(timeMs, 0), () => late.abort());
     const limit = new TaskLimit(countingMax);
-    const sumOf = async ({ group, logs }: Counted, session: Session): Promise<number> => {
+    const sumOf = async ({ group, logs }: Counted, session: Session, signal: AbortSignal): Promise<number> => {
       signal.throwIfAborted();
       let sum = 0;
       for (const log of logs) {
@@ -290,10 +286,10 @@ export class DeadLetters {
       }
       return sum;
     };
-    const inTime = async (counted: Counted): Promise<number | undefined> => {
+    const inTime = async (counted: Counted, signal: AbortSignal): Promise<number | undefined> => {
       if (counted.logs.length === 0) return 0;
       const caller = { principal, signal, deadlineMs: clock.wallMs() + timeMs };
-      const count = (): Promise<number> => this.#inSession(caller, (session) => sumOf(counted, session));
+      const count = (): Promise<number> => this.#inSession(caller, (session) => sumOf(counted, session, signal));
       try {
         return await limit.run(() => untilAborted(count(), signal));
       } catch (error) {
@@ -301,7 +297,10 @@ export class DeadLetters {
         throw error;
       }
     };
-    return await Promise.all(wanted.map(inTime)).finally(() => timer.cancel());
+    return await withTimeout({ timeoutMs: Math.max(timeMs, 0) }, clock, (signal) => {
+      setMaxListeners(0, signal);
+      return Promise.all(wanted.map((counted) => inTime(counted, signal)));
+    });
   }
 
   /** The permissions were checked before. The session creates no log, and its errors name none. */

@@ -1,7 +1,7 @@
 import { coordinatorV1 } from '@commitlog/api/peer';
 import type { Caller } from '@commitlog/broker';
 import type { Forwarding } from '@commitlog/cluster';
-import type { Clock, Timer } from '@commitlog/runtime';
+import { type Clock, repeat } from '@commitlog/runtime';
 
 export interface CoordinatorClientComponents {
   readonly caller: Caller;
@@ -30,12 +30,9 @@ export async function callCoordinator(
   const ended = new AbortController();
   const end = (): void => ended.abort();
   const { channel, settings, release } = forwarding.open(node, { ...caller, signal: ended.signal });
-  let timer: Timer | undefined;
-  const watch = (): void => {
-    if (coordinator() === node) timer = clock.after(checkEveryMs, watch);
-    else end();
-  };
-  watch();
+  const timer = repeat({ everyMs: checkEveryMs, runsAtOnce: true }, clock, () => {
+    if (coordinator() !== node) end();
+  });
   caller.signal.addEventListener('abort', end, { once: true });
   try {
     const parts: Uint8Array[] = [];
@@ -43,7 +40,7 @@ export async function callCoordinator(
     for await (const { part } of client.callKafkaGroups({ call }, settings)) parts.push(part);
     return Buffer.concat(parts);
   } finally {
-    timer?.cancel();
+    timer.cancel();
     caller.signal.removeEventListener('abort', end);
     release();
   }

@@ -1,7 +1,7 @@
 import { ApiError, type Principal } from '@commitlog/api';
 import type { Broker, LogBounds, Session, Slice } from '@commitlog/broker';
 import { appendTimeOf, baseOffsetOf } from '@commitlog/record';
-import { type Clock, TaskLimit } from '@commitlog/runtime';
+import { type Clock, TaskLimit, withTimeout } from '@commitlog/runtime';
 import type { From } from '../state/member.js';
 import type { IndexedLog } from './log-index.js';
 
@@ -100,18 +100,14 @@ export class RoutedPositions implements LogPositions {
   /** The first part of a read that is accepted. */
   async #first(asked: AskedLog, from: From, accept: (slice: Slice) => boolean): Promise<Slice> {
     const { id: logId, name } = asked;
-    const abort = new AbortController();
-    const late = new ApiError('UNAVAILABLE', `log "${name}" did not answer within ${timeoutMs} ms`);
-    const timer = this.#with.clock.after(timeoutMs, () => abort.abort(late));
-    try {
+    const reason = (): ApiError => new ApiError('UNAVAILABLE', `log "${name}" did not answer within ${timeoutMs} ms`);
+    return await withTimeout({ timeoutMs, reason }, this.#with.clock, async (signal) => {
       // A group reads only the records that a fork stores itself. Its lag includes open records.
       const options = { from, linearizable: true, uncommitted: true, maxBytes: 1, scope: 'stored' } as const;
-      for await (const slice of this.#session(abort.signal).read({ log: name, logId }, options)) {
+      for await (const slice of this.#session(signal).read({ log: name, logId }, options)) {
         if (accept(slice)) return slice;
       }
       throw new ApiError('UNAVAILABLE', `log "${name}" has no record there: try again`);
-    } finally {
-      timer.cancel();
-    }
+    });
   }
 }

@@ -2,7 +2,7 @@ import { ownCopy } from '@commitlog/catalog/internal';
 import type { SystemStore } from '@commitlog/cluster';
 import { pagesOf } from '@commitlog/cluster/internal';
 import type { KeyValue } from '@commitlog/kv';
-import type { Clock, Logger, Timer } from '@commitlog/runtime';
+import { type Clock, type Logger, repeat, type Timer } from '@commitlog/runtime';
 import { groupKeys } from '../state/group-records.js';
 
 const scanEveryMs = 600_000;
@@ -21,34 +21,22 @@ export interface ExpiryScanComponents {
 export class ExpiryScan {
   readonly #rules: readonly ExpiryRule[];
   readonly #with: ExpiryScanComponents;
-  #timer: Timer | undefined;
+  readonly #timer: Timer;
 
   constructor(rules: readonly ExpiryRule[], components: ExpiryScanComponents) {
     this.#rules = rules;
     this.#with = components;
-    this.#schedule();
+    const onError = (error: unknown): void =>
+      components.logger.warn({ error }, 'cannot delete unused consumer groups and cursors: trying again later');
+    this.#timer = repeat({ everyMs: scanEveryMs, onError }, components.clock, () => this.#scan());
   }
 
   close(): void {
-    this.#timer?.cancel();
-    this.#timer = undefined;
-  }
-
-  #schedule(): void {
-    this.#timer = this.#with.clock.after(scanEveryMs, () => void this.#check());
-  }
-
-  async #check(): Promise<void> {
-    const { isLeading, logger } = this.#with;
-    try {
-      if (isLeading()) await this.#scan();
-    } catch (error) {
-      logger.warn({ error }, 'cannot delete unused consumer groups and cursors: trying again later');
-    }
-    if (this.#timer !== undefined) this.#schedule();
+    this.#timer.cancel();
   }
 
   async #scan(): Promise<void> {
+    if (!this.#with.isLeading()) return;
     for await (const { entries } of pagesOf({ prefix: groupKeys.prefix, ...ownCopy }, this.#with)) {
       for (const rule of this.#rules) await rule(entries);
     }

@@ -1,6 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import type { Marker } from '@commitlog/replicated-log';
-import { backoffMs, type Clock, type Logger, sleep } from '@commitlog/runtime';
+import { backoffMs, type Clock, type Logger, sleep, withTimeout } from '@commitlog/runtime';
 import type { AddedLogs, TransactionLog } from './transaction-calls.js';
 import type { StoredId } from './transaction-records.js';
 
@@ -60,17 +60,13 @@ export class MarkerWriter {
     const { markers, clock } = this.#with;
     const startedMs = clock.monotonicMs();
     for (let retry = 0; retry === 0 || isWanted(); retry += 1) {
-      const late = new AbortController();
-      const timer = clock.after(attemptMsMax, () => late.abort());
       try {
-        await markers.mark(log, marker, late.signal);
+        await withTimeout({ timeoutMs: attemptMsMax }, clock, (signal) => markers.mark(log, marker, signal));
         return 'written';
       } catch (error) {
         const refusal = marker.kind === 'begin' ? refusalOf(log, error) : undefined;
         if (refusal !== undefined) return refusal;
         if (clock.monotonicMs() - startedMs >= attemptMsMax) this.#warn(log, marker, error);
-      } finally {
-        timer.cancel();
       }
       await sleep(backoffMs(retry, retryMs), clock);
     }
