@@ -34,6 +34,7 @@ export { type NodeJournal, openNodeJournal, readNodeJournal } from './node/node-
 export { type NodeComponents, type NodeParts, type NodeSettings, openParts, otherNodesOf } from './node/node-parts.js';
 export { processorAlarms } from './node/processor-alarms.js';
 export { syncReports } from './node/sync-reports.js';
+export { askNode } from './peers/ask-node.js';
 export { ofThisNode } from './peers/forwarding.js';
 export { GossipExchanges, type GossipExchangesComponents } from './peers/gossip-exchanges.js';
 export { KeyringFile } from './peers/keyring-file.js';

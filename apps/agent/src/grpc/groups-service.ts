@@ -10,13 +10,22 @@ import {
 import { type Broker, withAddress } from '@commitlog/broker';
 import { needsUpgrade, toStoreError } from '@commitlog/broker/internal';
 import type { Forwarding } from '@commitlog/cluster';
-import type { Group } from '@commitlog/cluster/internal';
+import { askNode, type Group } from '@commitlog/cluster/internal';
 import type { DeadLetters, GroupCoordinator } from '@commitlog/groups';
 import type { AtomicAppends, JobAdministration, TransactionAdministration } from '@commitlog/groups/internal';
 import { nodeOf } from '@commitlog/raft';
 import type { AddressOf } from './listener.js';
 
 type Definition = typeof groupsV1.GroupsDefinition;
+type Client = ServiceClient<Definition>;
+/** The methods with one request and one response. */
+type Unary = Exclude<keyof Client, 'syncStream'>;
+type RequestOf<Method extends Unary> = Parameters<Client[Method]>[0];
+type ResponseOf<Method extends Unary> = ReturnType<Client[Method]> extends Promise<infer Response> ? Response : never;
+/** In this form, the compiler knows that a method, its request and its response belong together. */
+type UnaryClient = {
+  readonly [Method in Unary]: (request: RequestOf<Method>, settings: CallSettings) => Promise<ResponseOf<Method>>;
+};
 
 export interface GroupsServiceComponents {
   /** The id of this node. */
@@ -33,6 +42,11 @@ export interface GroupsServiceComponents {
   readonly atomicAppends: AtomicAppends;
   readonly forwarding: Pick<Forwarding, 'open'>;
   readonly addressOf: AddressOf;
+}
+
+interface Leader {
+  readonly client: UnaryClient;
+  readonly settings: CallSettings;
 }
 
 const retryAfterMs = 100;
@@ -53,22 +67,32 @@ export function groupsService(components: GroupsServiceComponents): CompleteHand
     return leader === null ? undefined : nodeOf(leader);
   }
 
-  async function atLeader<Response>(
-    context: CallContext,
-    answers: {
-      readonly here: () => Promise<Response>;
-      readonly there: (client: ServiceClient<Definition>, settings: CallSettings) => Promise<Response>;
-    },
-  ): Promise<Response> {
+  /**
+   * Handles a method with `here` on the leader. Other nodes pass the call on for their client.
+   *
+   * @param there replaces the call to the leader, if one of an earlier release needs help
+   */
+  function atLeader<Method extends Unary>(
+    method: Method,
+    here: (request: RequestOf<Method>, context: CallContext) => Promise<ResponseOf<Method>>,
+    there?: (request: RequestOf<Method>, context: CallContext, leader: Leader) => Promise<ResponseOf<Method>>,
+  ): (request: RequestOf<Method>, context: CallContext) => Promise<ResponseOf<Method>> {
     const rethrow = (error: unknown) => Promise.reject(withAddress(error, addressOf));
-    const leader = leadingNode();
-    if (leader === self) return await told(answers.here()).catch(rethrow);
-    // A call that was passed on came for the leader. If another node leads now, the client tries
-    // again.
-    if (leader === undefined || context.timesForwarded > 0) throw notLeader(undefined, retryAfterMs);
-    const { channel, settings, release } = forwarding.open(leader, context);
-    return await answers.there(channel.client(groupsV1.GroupsDefinition), settings).catch(rethrow).finally(release);
+    return async (request, context) => {
+      const node = leadingNode();
+      if (node === self) return await told(here(request, context)).catch(rethrow);
+      // A call that was passed on came for the leader. If another node leads now, the client tries
+      // again.
+      if (node === undefined || context.timesForwarded > 0) throw notLeader(undefined, retryAfterMs);
+      const call = { node, service: groupsV1.GroupsDefinition, onBehalfOf: context };
+      return await askNode(call, forwarding, (client: UnaryClient, settings) =>
+        there === undefined ? client[method](request, settings) : there(request, context, { client, settings }),
+      ).catch(rethrow);
+    };
   }
+
+  const appendLetters = atLeader('appendDeadLetters', (request, context) => deadLetters.append(request, context));
+  const readLetters = atLeader('readDeadLetters', (request, context) => deadLetters.read(request, context));
 
   return {
     createTransactionalId: (_request, context) => components.atomicAppends.createId(context),
@@ -82,14 +106,10 @@ export function groupsService(components: GroupsServiceComponents): CompleteHand
         .catch((error: unknown) => Promise.reject(withAddress(error, addressOf)));
     },
 
-    sync: (request, context) =>
-      atLeader<groupsV1.SyncResponse>(context, {
-        here: async () => ({
-          ...(await coordinator.sync(request, context.principal)),
-          coordinator: self,
-        }),
-        there: (client, settings) => client.sync(request, settings),
-      }),
+    sync: atLeader('sync', async (request, { principal }) => ({
+      ...(await coordinator.sync(request, principal)),
+      coordinator: self,
+    })),
 
     async syncStream(requests, { principal, signal }, responses) {
       // Streams are never passed on, so this one ends with the process of its members.
@@ -108,110 +128,68 @@ export function groupsService(components: GroupsServiceComponents): CompleteHand
     },
 
     async appendDeadLetters(request, context) {
-      const response = await atLeader(context, {
-        here: () => deadLetters.append(request, context),
-        there: (client, settings) => client.appendDeadLetters(request, settings),
-      });
+      const response = await appendLetters(request, context);
       await broker.throttle('grpcAppend', context).pass(request.batch.length);
       return response;
     },
 
-    findDeadLetters: (request, context) =>
-      atLeader(context, {
-        here: () => deadLetters.find(request, context),
-        there: (client, settings) => client.findDeadLetters(request, settings),
-      }),
+    findDeadLetters: atLeader('findDeadLetters', (request, context) => deadLetters.find(request, context)),
 
     async readDeadLetters(request, context) {
-      const response = await atLeader(context, {
-        here: () => deadLetters.read(request, context),
-        there: (client, settings) => client.readDeadLetters(request, settings),
-      });
+      const response = await readLetters(request, context);
       if (response.batches.length > 0) await broker.throttle('grpcRead', context).pass(response.batches.length);
       return response;
     },
 
-    replayDeadLetters: (request, context) =>
-      atLeader(context, {
-        here: () => deadLetters.replay(request, context),
-        there: async (client, settings) => {
-          try {
-            return await client.replayDeadLetters(request, settings);
-          } catch (error) {
-            if (!(error instanceof ApiError && error.code === 'UNIMPLEMENTED')) throw error;
-          }
-          const replayed = deadLetters.replay(request, context, {
-            sync: (members) => client.sync(members, settings),
-            describeGroup: (page) => client.describeGroup(page, settings),
-          });
-          return await told(replayed);
-        },
-      }),
+    replayDeadLetters: atLeader(
+      'replayDeadLetters',
+      (request, context) => deadLetters.replay(request, context),
+      async (request, context, { client, settings }) => {
+        try {
+          return await client.replayDeadLetters(request, settings);
+        } catch (error) {
+          if (!(error instanceof ApiError && error.code === 'UNIMPLEMENTED')) throw error;
+        }
+        const replayed = deadLetters.replay(request, context, {
+          sync: (members) => client.sync(members, settings),
+          describeGroup: (page) => client.describeGroup(page, settings),
+        });
+        return await told(replayed);
+      },
+    ),
 
-    listGroups: (request, context) =>
-      atLeader(context, {
-        here: () => coordinator.administration.list(request, context.principal),
-        there: (client, settings) => client.listGroups(request, settings),
-      }),
+    listGroups: atLeader('listGroups', (request, { principal }) => coordinator.administration.list(request, principal)),
 
-    describeGroup: (request, context) =>
-      atLeader(context, {
-        here: () => deadLetters.describe(request, context),
-        there: async (client, settings) => {
-          const described = await client.describeGroup(request, settings);
-          // A coordinator of an earlier release says nothing about dead letters.
-          if (described.logs.every(({ takesReplays }) => takesReplays !== undefined)) return described;
-          return await told(deadLetters.addTo(described, request, context));
-        },
-      }),
+    describeGroup: atLeader(
+      'describeGroup',
+      (request, context) => deadLetters.describe(request, context),
+      async (request, context, { client, settings }) => {
+        const described = await client.describeGroup(request, settings);
+        // A coordinator of an earlier release says nothing about dead letters.
+        if (described.logs.every(({ takesReplays }) => takesReplays !== undefined)) return described;
+        return await told(deadLetters.addTo(described, request, context));
+      },
+    ),
 
-    resetGroup: (request, context) =>
-      atLeader(context, {
-        here: () => coordinator.administration.reset(request, context.principal, context.signal),
-        there: (client, settings) => client.resetGroup(request, settings),
-      }),
+    resetGroup: atLeader('resetGroup', (request, { principal, signal }) =>
+      coordinator.administration.reset(request, principal, signal),
+    ),
 
-    restoreCursors: (request, context) =>
-      atLeader(context, {
-        here: () => coordinator.restore.add(request, context.principal),
-        there: (client, settings) => client.restoreCursors(request, settings),
-      }),
+    restoreCursors: atLeader('restoreCursors', (request, { principal }) => coordinator.restore.add(request, principal)),
 
-    deleteGroup: (request, context) =>
-      atLeader(context, {
-        here: () => coordinator.administration.delete(request, context.principal, context.signal),
-        there: (client, settings) => client.deleteGroup(request, settings),
-      }),
+    deleteGroup: atLeader('deleteGroup', (request, { principal, signal }) =>
+      coordinator.administration.delete(request, principal, signal),
+    ),
 
-    listJobs: (request, context) =>
-      atLeader(context, {
-        here: () => jobs.list(request, context),
-        there: (client, settings) => client.listJobs(request, settings),
-      }),
+    listJobs: atLeader('listJobs', (request, context) => jobs.list(request, context)),
 
-    retryJob: (request, context) =>
-      atLeader(context, {
-        here: () => jobs.retry(request, context),
-        there: (client, settings) => client.retryJob(request, settings),
-      }),
+    retryJob: atLeader('retryJob', (request, context) => jobs.retry(request, context)),
 
-    skipJob: (request, context) =>
-      atLeader(context, {
-        here: () => jobs.skip(request, context),
-        there: (client, settings) => client.skipJob(request, settings),
-      }),
+    skipJob: atLeader('skipJob', (request, context) => jobs.skip(request, context)),
 
-    listTransactions: (request, context) =>
-      atLeader(context, {
-        here: () => transactions.list(request, context.principal),
-        there: (client, settings) => client.listTransactions(request, settings),
-      }),
+    listTransactions: atLeader('listTransactions', (request, { principal }) => transactions.list(request, principal)),
 
-    abortTransaction: (request, context) =>
-      atLeader(context, {
-        here: () => transactions.abort(request, context.principal),
-        there: (client, settings) => client.abortTransaction(request, settings),
-      }),
+    abortTransaction: atLeader('abortTransaction', (request, { principal }) => transactions.abort(request, principal)),
   };
 }
 

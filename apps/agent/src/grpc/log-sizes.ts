@@ -3,7 +3,7 @@ import { inspectionV1 } from '@commitlog/api/peer';
 import type { CatalogLog, NodeLogs } from '@commitlog/broker';
 import { isPlaced } from '@commitlog/broker/internal';
 import type { Forwarding } from '@commitlog/cluster';
-import { ofThisNode } from '@commitlog/cluster/internal';
+import { askNode } from '@commitlog/cluster/internal';
 
 export interface LogSizesComponents {
   readonly replicas: Pick<NodeLogs['replicas'], 'openReplicaOf'>;
@@ -63,10 +63,10 @@ export class LogSizes {
   }
 
   async #ask(node: string, logIds: string[]): Promise<readonly inspectionV1.LogSize[]> {
+    const { forwarding } = this.#with;
     try {
-      const { channel, release } = this.#with.forwarding.open(node, ofThisNode);
-      const client = channel.client(inspectionV1.InspectionServiceDefinition);
-      return (await client.getLogSizes({ logIds }, { timeoutMs }).finally(release)).sizes;
+      const call = { node, service: inspectionV1.InspectionServiceDefinition, timeoutMs };
+      return (await askNode(call, forwarding, (client, settings) => client.getLogSizes({ logIds }, settings))).sizes;
     } catch (error) {
       // The node is out of reach, or runs an earlier release.
       if (error instanceof ApiError) return [];

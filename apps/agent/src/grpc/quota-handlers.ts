@@ -3,7 +3,7 @@ import { inspectionV1 } from '@commitlog/api/peer';
 import type { Broker, NodeLogs } from '@commitlog/broker';
 import { needsUpgrade, withCatalog } from '@commitlog/broker/internal';
 import type { Forwarding } from '@commitlog/cluster';
-import { ofThisNode } from '@commitlog/cluster/internal';
+import { askNode } from '@commitlog/cluster/internal';
 
 export type QuotaHandlers = Pick<
   CompleteHandlers<typeof logsV1.LogsDefinition>,
@@ -85,9 +85,8 @@ async function pausesOn(
   forwarding: QuotaHandlersComponents['forwarding'],
 ): Promise<readonly inspectionV1.SubjectPause[] | undefined> {
   try {
-    const { channel, release } = forwarding.open(node, ofThisNode);
-    const client = channel.client(inspectionV1.InspectionServiceDefinition);
-    return (await client.listThrottled({}, { timeoutMs }).finally(release)).pauses;
+    const call = { node, service: inspectionV1.InspectionServiceDefinition, timeoutMs };
+    return (await askNode(call, forwarding, (client, settings) => client.listThrottled({}, settings))).pauses;
   } catch (error) {
     if (error instanceof ApiError) return undefined;
     throw error;

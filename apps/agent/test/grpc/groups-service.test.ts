@@ -26,7 +26,7 @@ test('a node counts and replays dead letters itself only for a coordinator of an
     });
     return groupsService({
       ...{ self: 'n1', system: () => ({ member: { leader: 'n2@disk' } }), logs: () => ({}) },
-      forwarding: { open: () => ({ channel: { client } }) },
+      forwarding: { open: () => ({ channel: { client }, release() {} }) },
       deadLetters: { replay: async () => 'here', addTo: async () => 'here' },
     } as unknown as GroupsServiceComponents);
   };

@@ -2,7 +2,7 @@ import { ApiError } from '@commitlog/api';
 import { inspectionV1 } from '@commitlog/api/peer';
 import { type Bucket, BucketError, checkAccess, probePrefix } from '@commitlog/bucket';
 import type { Forwarding } from '@commitlog/cluster';
-import { newId, ofThisNode } from '@commitlog/cluster/internal';
+import { askNode, newId } from '@commitlog/cluster/internal';
 import type { Clock, Random } from '@commitlog/runtime';
 import { CatalogError } from '../records/catalog-error.js';
 import type { Claims, ClaimsInit } from './claims.js';
@@ -104,9 +104,8 @@ export class AccessCheck {
 /** Asks other nodes over gRPC. */
 export function probeSender(forwarding: Pick<Forwarding, 'open'>): SendProbe {
   return async (node, probe) => {
-    const { channel, release } = forwarding.open(node, ofThisNode);
-    const client = channel.client(inspectionV1.InspectionServiceDefinition);
-    return (await client.checkBucket({ probe }, { timeoutMs }).finally(release)).problem;
+    const call = { node, service: inspectionV1.InspectionServiceDefinition, timeoutMs };
+    return (await askNode(call, forwarding, (client, settings) => client.checkBucket({ probe }, settings))).problem;
   };
 }
 

@@ -1,14 +1,8 @@
 import { setMaxListeners } from 'node:events';
-import {
-  type CallContext,
-  type CallSettings,
-  type Handlers,
-  type replicasV1,
-  requireLogName,
-  type ServiceClient,
-} from '@commitlog/api';
+import { type CallContext, type Handlers, type replicasV1, requireLogName } from '@commitlog/api';
 import { inspectionV1 } from '@commitlog/api/peer';
 import type { Forwarding } from '@commitlog/cluster';
+import { askNode } from '@commitlog/cluster/internal';
 import type { Catalog } from '../records/catalog-types.js';
 import { Inspection, type InspectionComponents, type Inspector } from './inspection.js';
 import { LogRecovery, type LogRecoveryComponents } from './log-recovery.js';
@@ -27,7 +21,6 @@ export interface ReplicasServiceComponents extends Omit<LogRecoveryComponents, '
 }
 
 type ReplicasService = Handlers<typeof replicasV1.ReplicasServiceDefinition>;
-type InspectionClient = ServiceClient<typeof inspectionV1.InspectionServiceDefinition>;
 
 /** How long another node may take to answer. */
 const timeoutMs = 4000;
@@ -50,7 +43,8 @@ export function recoveryServices(components: ReplicasServiceComponents): {
     requireUpgraded();
     // Each request to another node listens.
     setMaxListeners(0, context.signal);
-    const inspectorOf = (node: string): Inspector => (node === self ? inspector : remote(node, context, forwarding));
+    const inspectorOf = (node: string): Inspector =>
+      node === self ? inspector : remoteInspector(node, context.signal, forwarding);
     return { ...components, inspectorOf, signal: context.signal };
   };
   const recoveryOf = (name: string, context: CallContext): LogRecovery =>
@@ -70,20 +64,15 @@ export function recoveryServices(components: ReplicasServiceComponents): {
   return { inspector, replicasService };
 }
 
-function remote(node: string, context: CallContext, forwarding: Pick<Forwarding, 'open'>): Inspector {
-  const call = async <T>(ask: (client: InspectionClient, settings: CallSettings) => Promise<T>): Promise<T> => {
-    const { channel, release } = forwarding.open(node, context);
-    try {
-      // In the name of this node: it has checked the caller's permission.
-      return await ask(channel.client(inspectionV1.InspectionServiceDefinition), { signal: context.signal, timeoutMs });
-    } finally {
-      release();
-    }
-  };
+/** Asks in the name of this node, which has checked the caller's permission. */
+export function remoteInspector(node: string, signal: AbortSignal, forwarding: Pick<Forwarding, 'open'>): Inspector {
+  const call = { node, service: inspectionV1.InspectionServiceDefinition, signal, timeoutMs };
   return {
-    getChecksums: (request) => call((client, settings) => client.getChecksums(request, settings)),
-    getMember: (request) => call((client, settings) => client.getMember(request, settings)),
+    getChecksums: (request) => askNode(call, forwarding, (client, settings) => client.getChecksums(request, settings)),
+    getMember: (request) => askNode(call, forwarding, (client, settings) => client.getMember(request, settings)),
     checkArchive: (request, { signal }) =>
-      call((client) => client.checkArchive(request, { signal, timeoutMs: listingMs })),
+      askNode({ ...call, signal, timeoutMs: listingMs }, forwarding, (client, settings) =>
+        client.checkArchive(request, settings),
+      ),
   };
 }

@@ -1,7 +1,7 @@
 import { ApiError } from '@commitlog/api';
 import { inspectionV1 } from '@commitlog/api/peer';
 import type { Forwarding } from '@commitlog/cluster';
-import { ofThisNode } from '@commitlog/cluster/internal';
+import { askNode } from '@commitlog/cluster/internal';
 import type { AskMember } from './shortened-logs.js';
 
 /** Long, because cursors move back further than needed if a busy node does not answer. */
@@ -11,9 +11,8 @@ const timeoutMs = 15_000;
 export function memberAsker(forwarding: Pick<Forwarding, 'open'>): AskMember {
   return async (node, logId, signal) => {
     try {
-      const { channel, release } = forwarding.open(node, { ...ofThisNode, signal });
-      const client = channel.client(inspectionV1.InspectionServiceDefinition);
-      return await client.getMember({ logId }, { signal, timeoutMs }).finally(release);
+      const call = { node, service: inspectionV1.InspectionServiceDefinition, signal, timeoutMs };
+      return await askNode(call, forwarding, (client, settings) => client.getMember({ logId }, settings));
     } catch (error) {
       if (error instanceof ApiError) return undefined;
       throw error;

@@ -1,6 +1,6 @@
 import { requestsV1 } from '@commitlog/api/peer';
 import type { Forwarding } from '@commitlog/cluster';
-import { ofThisNode } from '@commitlog/cluster/internal';
+import { askNode, ofThisNode } from '@commitlog/cluster/internal';
 import type { SendSeal } from './seal-delivery.js';
 
 const timeoutMs = 2000;
@@ -9,12 +9,8 @@ const timeoutMs = 2000;
 export function sealSender(forwarding: Pick<Forwarding, 'open'>): SendSeal {
   return async (node, request) => {
     try {
-      const { channel, settings, release } = forwarding.open(node, {
-        ...ofThisNode,
-        signal: new AbortController().signal,
-      });
-      const client = channel.client(requestsV1.RequestServiceDefinition);
-      return (await client.seal(request, { ...settings, timeoutMs }).finally(release)).isSealed;
+      const call = { node, service: requestsV1.RequestServiceDefinition, onBehalfOf: ofThisNode, timeoutMs };
+      return (await askNode(call, forwarding, (client, settings) => client.seal(request, settings))).isSealed;
     } catch {
       // The node is down or out of reach. The caller asks another one.
       return false;

@@ -1,6 +1,7 @@
 import { adminV1 } from '@commitlog/api';
 import { type Features, inspectionV1 } from '@commitlog/api/peer';
 import type { DiskBudgetComponents } from '@commitlog/replicated-log';
+import { askNode } from '../peers/ask-node.js';
 import { type Forwarding, ofThisNode } from '../peers/forwarding.js';
 
 export interface ClaimSenderComponents {
@@ -19,9 +20,9 @@ const principal = { kind: 'client', subject: 'compaction' } as const;
 export function claimSender(self: string, components: ClaimSenderComponents): AskForSpace {
   const { forwarding, features, isUp } = components;
   const ask: AskForSpace = async (node, bytes, leftOutOf) => {
-    const { channel, release } = forwarding.open(node, { ...ofThisNode, principal });
-    const client = channel.client(inspectionV1.InspectionServiceDefinition);
-    return (await client.claimSpace({ node: self, bytes, leftOutOf }, { timeoutMs }).finally(release)).disk;
+    const call = { node, service: inspectionV1.InspectionServiceDefinition, timeoutMs };
+    const claim = { node: self, bytes, leftOutOf };
+    return (await askNode(call, forwarding, (client, settings) => client.claimSpace(claim, settings))).disk;
   };
   return async (node, ...claim) => {
     if (!isUp(node)) return undefined;
@@ -37,9 +38,10 @@ export function claimSender(self: string, components: ClaimSenderComponents): As
 /** The free disk space of another node; `undefined` if it does not answer. */
 async function freeBytesOn(node: string, { forwarding }: ClaimSenderComponents): Promise<number | undefined> {
   try {
-    const { channel, settings, release } = forwarding.open(node, { ...ofThisNode, principal });
-    const client = channel.client(adminV1.AdminServiceDefinition);
-    const { diskFreeBytes } = await client.getClusterStatus({}, { ...settings, timeoutMs }).finally(release);
+    const call = { node, service: adminV1.AdminServiceDefinition, onBehalfOf: { ...ofThisNode, principal }, timeoutMs };
+    const { diskFreeBytes } = await askNode(call, forwarding, (client, settings) =>
+      client.getClusterStatus({}, settings),
+    );
     return diskFreeBytes === undefined ? undefined : Number(diskFreeBytes);
   } catch {
     // The node is down or out of reach.
