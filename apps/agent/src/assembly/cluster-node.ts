@@ -32,6 +32,7 @@ import {
   type Alarm,
   Alarms,
   type AlarmWatch,
+  askNode,
   type ClusterView,
   clockAlarms,
   clockToleranceMs,
@@ -295,14 +296,12 @@ export class ClusterNode implements ClientServices {
    * release refuses that. Then this node answers, under its own id.
    */
   async statusOf(node: string, context: CallContext): Promise<adminV1.DecodedGetClusterStatusResponse> {
-    const { channel, settings, release } = this.#parts.forwarding.open(node, context);
+    const call = { node, service: adminV1.AdminServiceDefinition, onBehalfOf: context };
     try {
-      return await channel.client(adminV1.AdminServiceDefinition).getClusterStatus({}, settings);
+      return await askNode(call, this.#parts.forwarding, (client, settings) => client.getClusterStatus({}, settings));
     } catch (error) {
       if (!(error instanceof ApiError) || error.code !== 'PERMISSION_DENIED') throw error;
       return await this.adminService.getClusterStatus({}, context);
-    } finally {
-      release();
     }
   }
 

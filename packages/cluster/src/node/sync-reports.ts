@@ -7,7 +7,7 @@ import { InSyncReplicas } from '../health/in-sync-replicas.js';
 import type { SyncReport } from '../health/sync-survey.js';
 import type { Group } from '../members/hand-over.js';
 import { protocolHintOf } from '../members/roster.js';
-import { ofThisNode } from '../peers/forwarding.js';
+import { askNode } from '../peers/ask-node.js';
 import { systemId } from '../system/system-group.js';
 import type { NodeParts } from './node-parts.js';
 
@@ -50,9 +50,8 @@ async function groupsLedBy(
   { host, forwarding }: NodeParts,
 ): Promise<readonly inspectionV1.LedGroup[]> {
   if (host.unreachable.includes(node)) throw new ApiError('UNAVAILABLE', `there is no connection to "${node}"`);
-  const { channel, release } = forwarding.open(node, ofThisNode);
-  const client = channel.client(inspectionV1.InspectionServiceDefinition);
-  return (await client.listLedGroups({}, { timeoutMs }).finally(release)).groups;
+  const call = { node, service: inspectionV1.InspectionServiceDefinition, timeoutMs };
+  return (await askNode(call, forwarding, (client, settings) => client.listLedGroups({}, settings))).groups;
 }
 
 /**
