@@ -1,4 +1,4 @@
-import type { Clock, Logger, Timer } from '@commitlog/runtime';
+import { type Clock, type Logger, repeat, type Timer } from '@commitlog/runtime';
 
 /** A state of this node that an operator must know about. */
 export interface Alarm {
@@ -81,9 +81,8 @@ export class Alarms {
 
   start(): void {
     this.#timer?.cancel();
-    this.#timer = this.#with.clock.after(checkEveryMs, () => {
+    this.#timer = repeat({ everyMs: checkEveryMs }, this.#with.clock, () => {
       for (const watched of this.#watched) this.#logChanges(watched);
-      this.start();
     });
   }
 

@@ -1,5 +1,5 @@
 import type { MemberId, TraceSink } from '@commitlog/raft';
-import type { Clock, Timer } from '@commitlog/runtime';
+import { type Clock, repeat, type Timer } from '@commitlog/runtime';
 
 /** Receives the text of a stream. */
 export interface StreamReader {
@@ -105,7 +105,7 @@ export class TraceStreams {
       };
       this.#watched.set(member, watchOn(member, tell));
     }
-    if (this.#timer === undefined) this.#arm();
+    this.#timer ??= repeat({ everyMs: sendEveryMs }, this.#clock, () => this.#send());
     return () => this.#leave(viewer);
   }
 
@@ -126,12 +126,9 @@ export class TraceStreams {
     this.#timer = undefined;
   }
 
-  #arm(): void {
-    this.#timer = this.#clock.after(sendEveryMs, () => {
-      const nowMs = this.#clock.monotonicMs();
-      for (const viewer of this.#viewers) viewer.flush(nowMs);
-      if (this.#viewers.size > 0) this.#arm();
-    });
+  #send(): void {
+    const nowMs = this.#clock.monotonicMs();
+    for (const viewer of this.#viewers) viewer.flush(nowMs);
   }
 }
 

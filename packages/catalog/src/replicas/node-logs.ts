@@ -4,7 +4,7 @@ import type { LimitUse } from '@commitlog/cluster/internal';
 import { type Alarm, abortedAfter, CompleteMark, decodeClusterState, type Group } from '@commitlog/cluster/internal';
 import { type MemberId, membersOf, nodeOf, storageOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
-import type { Clock, Timer } from '@commitlog/runtime';
+import { type Clock, repeat, type Timer } from '@commitlog/runtime';
 import type { ClusterArchive } from '../archive/cluster-archive.js';
 import { SystemCatalog } from '../catalog.js';
 import { LogCount } from '../logs/log-count.js';
@@ -412,7 +412,8 @@ export class NodeLogs {
   /** Updates what this node knows about the others, and checks whether it was removed itself. */
   #checkRegularly(): void {
     const { log, announceDisk, clock } = this.#with;
-    this.#timer = clock.after(checkEveryMs, () => {
+    if (this.#closed.signal.aborted) return;
+    this.#timer = repeat({ everyMs: checkEveryMs }, clock, async () => {
       // The catalog needs more free space than a log.
       announceDisk(log.member.status.isStorageRefusing || this.isFullFollower);
       this.#refresh();
@@ -422,9 +423,7 @@ export class NodeLogs {
       }
       // The leader of a log carries out that a replica leaves. A removed node that leads one
       // cannot, because it does not see the catalog any more. So it hands over the leadership.
-      void (this.#mustHandOver() ? this.#handOver() : Promise.resolve()).then(() => {
-        if (!this.#closed.signal.aborted) this.#checkRegularly();
-      });
+      if (this.#mustHandOver()) await this.#handOver();
     });
   }
 
