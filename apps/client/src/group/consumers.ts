@@ -2,7 +2,7 @@ import type { LogScope } from '../connection/log-scope.js';
 import { closed } from '../failures.js';
 import { withNullWarning } from '../logs/null-values.js';
 import type { Codec } from '../public/codec.js';
-import type { Consumer, WorkerSettings } from '../public/consumer.js';
+import type { Consumer, ConsumerOptions } from '../public/consumer.js';
 import { settledOrLate } from '../waiting/settled-or-late.js';
 import { ConnectedWorld } from './connected-world.js';
 import { CursorReading, type CursorReadingInit } from './cursor-reading.js';
@@ -38,14 +38,14 @@ class Consumers {
       syncs: new GroupSyncs(world),
       turns,
       observerOf: scope.components.consumerObserver,
-      unknownOptions: scope.components.unknownOptions,
+      optionWarnings: scope.components.optionWarnings,
       outputCodecOf: ({ codec, to }) => withNullWarning(codec, to, scope),
     };
   }
 
   /** @throws CommitlogError `INVALID_ARGUMENT`, `CLOSED` */
-  open<T>(settings: WorkerSettings<T>, codec: Codec<T>): Consumer<T> {
-    const checked = checkedSettings(settings, codec);
+  open<T>(settings: ConsumerOptions<T>, codec: Codec<T>): Consumer<T> {
+    const checked = checkedSettings(settings, codec, this.#shared);
     if (this.#scope.isClosed) throw closed('the client');
     const consumer: GroupConsumer<T> = new GroupConsumer(checked, this.#shared, () => this.#consumers.delete(consumer));
     this.#consumers.add(consumer);

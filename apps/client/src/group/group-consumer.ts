@@ -9,7 +9,8 @@ import { CommitlogError } from '../errors.js';
 import { closed, invalid } from '../failures.js';
 import type { BatchOptions, ConsumedLog, ConsumedRecord, Consumer, TransformTarget } from '../public/consumer.js';
 import type { HandlerContext, TransformOutput } from '../public/handler.js';
-import type { OptionWarnings } from '../public/options.js';
+import type { OptionWarnings } from '../public/option-table.js';
+import { checkOptions } from '../public/options.js';
 import type { BatchPlace, LogRecord, RecordBatch } from '../public/record.js';
 import type { TransactOutput } from '../public/transactions.js';
 import { decode } from '../read/log-reading.js';
@@ -59,7 +60,7 @@ export interface GroupComponents {
   readonly observerOf?: ((group: string) => ConsumerObserver) | undefined;
   /** For the simulation, because `on.assigned` leaves out the changes of a share. */
   readonly onBegun?: (member: string, assigned: groupsV1.AssignedLog, soughtOffset: number | undefined) => void;
-  readonly unknownOptions?: OptionWarnings | undefined;
+  readonly optionWarnings?: OptionWarnings | undefined;
   /** The codec for the results of `transform`. Default: that of the target. */
   readonly outputCodecOf?: <U>(target: TransformTarget<U>) => TransformTarget<U>['codec'];
 }
@@ -154,9 +155,9 @@ export class GroupConsumer<T> implements Consumer<T> {
     const { clock } = this.#with.world;
     let init: BatchProcessorInit<T>;
     const check = (): void => {
-      this.#with.unknownOptions?.check('runBatches', options);
+      const settings = batchSettingsOf(options, this.#settings, this.#with);
       requireHandler(handler);
-      init = { codec, handler: this.#observer.handler(handler), settings: batchSettingsOf(options, this.#settings) };
+      init = { codec, handler: this.#observer.handler(handler), settings };
     };
     return this.#start(
       'runBatches',
@@ -172,7 +173,7 @@ export class GroupConsumer<T> implements Consumer<T> {
     const { codec, group } = this.#settings;
     const { world } = this.#with;
     const check = (): void => {
-      this.#with.unknownOptions?.check('transform', target);
+      checkOptions('transform', target ?? undefined, this.#with);
       requireTarget(target, this.#settings);
       requireHandler(handler);
     };

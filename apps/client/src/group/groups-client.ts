@@ -29,8 +29,8 @@ import type {
   ResetOptions,
   WaitingJob,
 } from '../public/groups.js';
-import { optionsCheck, requireOptions, requireWithin } from '../public/options.js';
-import { requireSettings } from '../public/settings.js';
+import { requireWithin } from '../public/option-kinds.js';
+import { checkOptions } from '../public/options.js';
 import { wireFrom } from './settings.js';
 import { sharesOf } from './written-results.js';
 
@@ -43,8 +43,6 @@ const pageMax = 1000;
 const refusalsMax = 5;
 const askAgainMs = 100;
 const jobsFeature = 'list, retry or skip single jobs';
-const requireReplayOptions = optionsCheck<ReplayOptions>('toSource', 'logs', 'onWaiting');
-const requireResetOptions = optionsCheck<ResetOptions>('dryRun', 'logs');
 
 /** Manages consumer groups through any server of the cluster. */
 export class GroupsClient implements Groups {
@@ -55,8 +53,7 @@ export class GroupsClient implements Groups {
   }
 
   async *list(options: { readonly prefix?: string } = {}): AsyncGenerator<GroupSummary, void, undefined> {
-    requireOptions(options);
-    this.#scope.components.unknownOptions?.check('groups.list', options);
+    checkOptions('groups.list', options, this.#scope.components);
     const { prefix = '' } = options;
     for (let after = '', isFirst = true; isFirst || after !== ''; isFirst = false) {
       const request = { prefix, after, limit: pageMax };
@@ -72,7 +69,7 @@ export class GroupsClient implements Groups {
   }
 
   async describe(name: string, options?: { readonly lag?: boolean }): Promise<GroupDetails> {
-    this.#scope.components.unknownOptions?.check('groups.describe', options);
+    checkOptions('groups.describe', options ?? undefined, this.#scope.components);
     return await this.#describe(name, options?.lag === false ? { omitsLag: true } : {});
   }
 
@@ -106,9 +103,7 @@ export class GroupsClient implements Groups {
   }
 
   async reset(name: string, options: ResetOptions): Promise<readonly MovedCursor[]> {
-    requireSettings(options, "{ to: 'start' }");
-    requireResetOptions(options);
-    this.#scope.components.unknownOptions?.check('groups.reset', options);
+    checkOptions('groups.reset', options, this.#scope.components);
     const { to, logs = [], dryRun = false } = options;
     const names = typeof logs === 'string' ? [logs] : [...logs];
     const request = { group: named(name), to: wireFrom(to, 'to'), isDryRun: dryRun };
@@ -126,8 +121,7 @@ export class GroupsClient implements Groups {
   }
 
   async *jobs(name: string, options: JobsOptions = {}): AsyncGenerator<WaitingJob, void, undefined> {
-    requireOptions(options);
-    this.#scope.components.unknownOptions?.check('groups.jobs', options);
+    checkOptions('groups.jobs', options, this.#scope.components);
     let after = '';
     do {
       const request = { group: named(name), logs: [options.logs ?? []].flat(), after, limit: 0 };
@@ -154,8 +148,7 @@ export class GroupsClient implements Groups {
   }
 
   async *replay(group: string, options: ReplayOptions = {}): AsyncGenerator<ReplayStep, void, undefined> {
-    requireReplayOptions(options);
-    this.#scope.components.unknownOptions?.check('groups.replay', options);
+    checkOptions('groups.replay', options, this.#scope.components);
     const wanted = new Set([options.logs ?? []].flat());
     const { logs } = await this.describe(group, { lag: false });
     // Without a warning, a misspelled name looks like a log without dead letters.

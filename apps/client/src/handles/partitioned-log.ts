@@ -14,7 +14,7 @@ import type {
   KeyedAppendOptions,
   PartitionedLog,
 } from '../public/commitlog.js';
-import { optionsCheck } from '../public/options.js';
+import { checkOptions } from '../public/options.js';
 import type { PartitionedProducer, ProducerSettings } from '../public/producer.js';
 import type { PartitionedReading, PartitionedReadOptions, ReadOptions } from '../public/reading.js';
 import {
@@ -25,11 +25,9 @@ import {
   type Tombstone,
   tombstoneOf,
 } from '../public/record.js';
-import { requireAppendOptions, requireBatchOptions, senderSettingsOf } from './call-options.js';
+import { senderSettingsOf } from './call-options.js';
 import type { OpenSenders, Partitions } from './partitions.js';
 import { producerOf } from './producers.js';
-
-const requireReadOptions = optionsCheck<PartitionedReadOptions>('offsets');
 
 export type HandleOf = <T>(scope: LogScope, codec: Codec<T>) => Commitlog<T>;
 
@@ -72,11 +70,10 @@ export class PartitionedView<T> implements PartitionedLog<T> {
 
   append(value: T, options: AppendOptions = {}): Promise<Placed> {
     try {
-      requireAppendOptions(options);
+      checkOptions('append', options, this.#log.client.components);
       const { expectedOffset, signal } = options;
       const key = optionalKey(options.key);
       if (key === undefined && expectedOffset !== undefined) this.#log.requireOneOrder();
-      this.#log.client.components.unknownOptions?.check('append', options);
       return this.#log.append(recordOf(this.#encoder, value, options, this.#nowMs), expectedOffset, signal, key);
     } catch (error) {
       return rejected(error);
@@ -88,8 +85,7 @@ export class PartitionedView<T> implements PartitionedLog<T> {
     options: AppendBatchOptions = {},
   ): Promise<readonly Placed[]> {
     try {
-      requireBatchOptions(options);
-      this.#log.client.components.unknownOptions?.check('appendBatch', options);
+      checkOptions('appendBatch', options, this.#log.client.components);
       if (options.expectedOffset !== undefined) {
         throw invalidCall('expectedOffset belongs to one partition: use `partitionOf(key).appendBatch`');
       }
@@ -102,8 +98,7 @@ export class PartitionedView<T> implements PartitionedLog<T> {
   delete(key: Uint8Array | string, options: DeleteOptions = {}): Promise<Placed> {
     try {
       requireKey(key);
-      requireAppendOptions(options);
-      this.#log.client.components.unknownOptions?.check('delete', options);
+      checkOptions('delete', options, this.#log.client.components);
       const { headers, producerTimeMs, expectedOffset, signal } = options;
       return this.#log.append(tombstoneOf({ key, headers, producerTimeMs }, this.#nowMs), expectedOffset, signal);
     } catch (error) {
@@ -157,7 +152,7 @@ export class PartitionedView<T> implements PartitionedLog<T> {
 
   /** Refuses options that make sense for only one log. */
   #requireForAll(options: PartitionedReadOptions): void {
-    requireReadOptions(options);
+    checkOptions('read', options, this.#log.client.components);
     const { from, atLeast, logId } = options as ReadOptions;
     if (!('offset' in Object(from)) && atLeast === undefined && logId === undefined) return;
     throw invalidCall(

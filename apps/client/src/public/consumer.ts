@@ -35,12 +35,12 @@ export interface ConsumerSettings<T> {
   /** Maximum number of running handlers in all logs of this consumer. Default: no limit. */
   readonly maxHandlers?: number;
   /**
-   * Each record is processed at least this long after its append, in ms, by the clock of this
-   * process. Default 0.
+   * Each record is processed at least this long after its append, such as `'1d'`, by the clock of
+   * this process. Default: no delay.
    */
-  readonly delayMs?: number;
-  /** `delayMs` with a unit, such as `'1d'`. */
   readonly delay?: Duration;
+  /** As `delay`, in ms. */
+  readonly delayMs?: number;
   /**
    * Maximum size of records that were read and wait for a handler, in bytes, for all logs together.
    * Each log may have one batch in any case. Default 16 MiB.
@@ -52,34 +52,31 @@ export interface ConsumerSettings<T> {
    * before these serve to find the record. Default 10.
    */
   readonly maxAttempts?: number;
-  /**
-   * Time after which `on.error` and `group describe` report a running handler, in ms. Default
-   * 30,000.
-   */
-  readonly slowHandlerMs?: number;
-  /** `slowHandlerMs` with a unit, such as `'5min'`. */
+  /** Time after which `on.error` and `group describe` report a running handler. Default `'30s'`. */
   readonly slowHandler?: Duration;
+  /** As `slowHandler`, in ms. */
+  readonly slowHandlerMs?: number;
   /**
-   * Time after which a handler counts as failed, in ms. Its `signal` is aborted, and the next
-   * attempt does not wait for it. Not for `for await`. Default: no limit.
+   * Time after which a handler counts as failed, such as `'30s'`. Its `signal` is aborted, and the
+   * next attempt does not wait for it. Not for `for await`. Default: no limit.
    */
-  readonly handlerTimeoutMs?: number;
-  /** `handlerTimeoutMs` with a unit, such as `'30s'`. */
   readonly handlerTimeout?: Duration;
+  /** As `handlerTimeout`, in ms. */
+  readonly handlerTimeoutMs?: number;
   /**
-   * How long {@link Consumer.close} waits for running handlers, in ms. Then their `signal` is
-   * aborted, and the next owner gets their records. Default: no limit.
+   * How long {@link Consumer.close} waits for running handlers, such as `'20s'`. Then their
+   * `signal` is aborted, and the next owner gets their records. Default: no limit.
    */
-  readonly closeTimeoutMs?: number;
-  /** `closeTimeoutMs` with a unit, such as `'20s'`. */
   readonly closeTimeout?: Duration;
+  /** As `closeTimeout`, in ms. */
+  readonly closeTimeoutMs?: number;
   /**
-   * Delay before the second attempt, and the longest delay, in ms. It doubles each time. Jitter
-   * takes off up to half, but never goes below `first`. Default 100 and 10,000.
+   * Delay before the second attempt, and the longest delay. It doubles each time. Jitter takes off
+   * up to half, but never goes below `first`. Default `{ first: '100ms', max: '10s' }`.
    */
-  readonly retryMs?: { readonly first: number; readonly max: number };
-  /** `retryMs` with units, such as `{ first: '1s', max: '1h' }`. */
   readonly retry?: { readonly first: Duration; readonly max: Duration };
+  /** As `retry`, in ms. */
+  readonly retryMs?: { readonly first: number; readonly max: number };
   /**
    * Log for records that cannot be processed. Default: `<log>.dead`, which the cluster creates.
    * Another log needs the permission `produce`. `false`: the consumer stops with `HANDLER_FAILED`.
@@ -102,6 +99,18 @@ export interface ConsumerSettings<T> {
 export interface WorkerSettings<T> extends Omit<ConsumerSettings<T>, 'concurrency'> {
   /** As {@link ConsumerSettings.concurrency}, or with explicit limits. */
   readonly concurrency?: number | 'key' | Concurrency;
+}
+
+/**
+ * What {@link Commitlog.consumer} accepts. It is a type of its own, because released programs may
+ * read both parts of `retry` from their {@link WorkerSettings}.
+ */
+export interface ConsumerOptions<T> extends Omit<WorkerSettings<T>, 'retry'> {
+  /**
+   * As {@link ConsumerSettings.retry}, but each part is optional. By default, `first` is `'100ms'`
+   * or a shorter `max`, and `max` is `'10s'` or a longer `first`.
+   */
+  readonly retry?: { readonly first?: Duration; readonly max?: Duration };
 }
 
 /** How the records of one log are processed at the same time. */
@@ -137,10 +146,10 @@ export interface BatchOptions {
    * alone. With `maxRecords`, default 16 MiB.
    */
   readonly maxBytes?: number;
-  /** How long a call that is not full waits for more records, in ms. Default 0. */
-  readonly maxWaitMs?: number;
-  /** `maxWaitMs` with a unit, such as `'2s'`. */
+  /** How long a call that is not full waits for more records, such as `'2s'`. Default: no wait. */
   readonly maxWait?: Duration;
+  /** As `maxWait`, in ms. */
+  readonly maxWaitMs?: number;
 }
 
 /** See {@link ConsumerSettings.from}. */

@@ -10,13 +10,13 @@ export interface ProducerSettings {
    */
   readonly name?: string;
   /**
-   * Additional time after `deadlineMs` to wait for the acknowledgement of sent records, in ms: an
-   * integer from 0 up. Default 0. A longer time leaves fewer records with the outcome `unknown`
-   * after a failure.
+   * Additional time after the `deadline` to wait for the acknowledgement of sent records, such as
+   * `'1min'`. Default: none. A longer time leaves fewer records with the outcome `unknown` after a
+   * failure.
    */
-  readonly settleMs?: number;
-  /** `settleMs` with a unit, such as `'1min'`. */
   readonly settle?: Duration;
+  /** As `settle`, in ms. */
+  readonly settleMs?: number;
 }
 
 /**

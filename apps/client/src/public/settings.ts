@@ -1,5 +1,4 @@
 import type { Buffer } from 'node:buffer';
-import { inspect } from 'node:util';
 import { invalid } from '../failures.js';
 import type { Codec } from './codec.js';
 import type { Duration } from './duration.js';
@@ -21,13 +20,13 @@ export interface ConnectSettings<T = Uint8Array> {
   /** The log's name, such as `orders` or `shops/orders`. Default `default`. */
   readonly log?: string;
   /**
-   * Maximum duration of a call in ms: 1 to 2^31 − 1. For a read, the maximum time without a
-   * server. Default: 10,000, and for an append that time starts again whenever an earlier one is
+   * Maximum duration of a call: 1 ms to almost 25 days. For a read, the maximum time without a
+   * server. Default: `'10s'`, and for an append that time starts again whenever an earlier one is
    * acknowledged, so that a busy cluster only slows it down.
    */
-  readonly deadlineMs?: number;
-  /** `deadlineMs` with a unit, such as `'30s'`. */
   readonly deadline?: Duration;
+  /** As `deadline`, in ms. */
+  readonly deadlineMs?: number;
   /** Connect with the first call. Default false: {@link connect} waits for a server, or throws. */
   readonly lazy?: boolean;
   /**
@@ -68,15 +67,6 @@ export interface TlsSettings {
   readonly cert: string | Buffer;
   /** Private key of the certificate. A file that other users can read is refused. */
   readonly key: string | Buffer;
-}
-
-/**
- * @param example valid settings, for the message
- * @throws CommitlogError `INVALID_ARGUMENT`
- */
-export function requireSettings(settings: unknown, example: string): void {
-  if (typeof settings === 'object' && settings !== null) return;
-  throw invalid(`expected settings such as ${example}, got ${inspect(settings)}`);
 }
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */

@@ -1,17 +1,19 @@
 import { expect, it } from 'vitest';
 import { batchSettingsOf, checkedSettings } from '../../src/group/settings.js';
 import { senderSettingsOf } from '../../src/handles/call-options.js';
-import { bytes, connect, retryLater, type WorkerSettings } from '../../src/index.js';
+import { bytes, connect, retryLater } from '../../src/index.js';
+import type { ConsumerOptions } from '../../src/public/consumer.js';
 import { type Duration, msOf } from '../../src/public/duration.js';
-import { UnknownOptions } from '../../src/public/unknown-options.js';
+import { OptionWarnings } from '../../src/public/option-table.js';
+import { checkOptions } from '../../src/public/options.js';
 import { verdictOf } from '../../src/public/verdicts.js';
 
-const checked = (settings: Partial<WorkerSettings<Uint8Array>>) =>
+const checked = (settings: Partial<ConsumerOptions<Uint8Array>>) =>
   checkedSettings({ group: 'billing', logs: 'orders', ...settings }, bytes());
 
 function warningsOf(settings: object): string[] {
   const warnings: string[] = [];
-  new UnknownOptions((message) => warnings.push(message)).check('consumer', settings);
+  checkOptions('consumer', settings, { optionWarnings: new OptionWarnings((message) => warnings.push(message)) });
   return warnings;
 }
 
@@ -31,6 +33,17 @@ it('accepts a unit in each duration of a consumer', () => {
   expect(verdictOf(retryLater({ after: '5min' }))).toEqual({ afterMs: 300_000 });
 });
 
+it.each<[NonNullable<ConsumerOptions<unknown>['retry']>, number, number]>([
+  [{}, 100, 10_000],
+  [{ first: '1s' }, 1000, 10_000],
+  [{ first: '1min' }, 60_000, 60_000],
+  [{ max: '1s' }, 100, 1000],
+  [{ max: '20ms' }, 20, 20],
+])('completes retry: %j with defaults that keep first at most max', (retry, first, max) => {
+  expect(checked({ retry }).retryMs).toEqual({ first, max });
+  expect(warningsOf({ retry })).toEqual([]);
+});
+
 it('reads the durations of a producer and a client', async () => {
   expect(senderSettingsOf({ settle: '2s' }, { components: {} } as never).settleMs).toBe(2000);
   await expect(connect({ servers: '127.0.0.1:1', deadline: '0s' })).rejects.toThrow('deadline: expected a duration');
@@ -41,7 +54,7 @@ it.each([
   [{ delayMs: '1d' }, 'use `delay`'],
   [{ handlerTimeout: '30d' }, 'handlerTimeout: expected a duration from 1 to 2147483647 ms'],
   [{ retry: { first: '2s', max: '1s' } }, 'retry.max: expected a duration from 2000'],
-  [{ retry: { max: '1s' } }, 'retry.first: expected a duration'],
+  [{ retry: { first: 100, max: '1s' } }, 'retry.first: expected a duration'],
 ])('refuses %j', (settings, message) => {
   expect(() => checked(settings as never)).toThrow(message);
 });
