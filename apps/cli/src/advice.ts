@@ -1,7 +1,8 @@
 import type { ApiErrorCode } from '@commitlog/api';
+import type { CommitlogErrorCode } from '@commitlog/client';
 
-/** What a user can do about each error of a server. */
-export const advice: Readonly<Record<ApiErrorCode, string>> = {
+/** What a user can do about each error of a server or of the SDK. */
+export const advice: Readonly<Record<ApiErrorCode | CommitlogErrorCode, string>> = {
   MALFORMED_MESSAGE:
     'Check that the port belongs to a Commitlog server, that the client uses its protocol, and that no proxy changes the data.',
   INVALID_REQUEST: 'Correct the field that `field` names.',
@@ -75,4 +76,16 @@ export const advice: Readonly<Record<ApiErrorCode, string>> = {
   DATA_LOSS: 'Restore a backup. Keep the damaged disks until then.',
   UNAUTHENTICATED:
     "Check the certificate with `commitlog cert inspect`: the cluster's CA must have issued it, for exactly one identity.",
+  TOO_LARGE: 'Send fewer or smaller records, or raise the limit that the message names.',
+  RECORD_COMPACTED: "Look up the key's newest record, or read on from this offset.",
+  COMPACTION_FAILED: 'Remove the cause that the message names, and compact the log again.',
+  PRODUCER_FAILED: 'Handle the first error, open another producer, and continue after the last record in the log.',
+  PRODUCER_FORGOTTEN:
+    "Open another producer. If the error's `outcome` is `unknown`, first look for the record in the log.",
+  LIMIT_REACHED: 'Delete logs or groups that are no longer needed, or raise the limit that the message names.',
+  CLOSED: 'Await all calls before `close()`, or connect again.',
+  DAMAGED:
+    'Check that the codec is the one that wrote the value. If it is, check the replicas with `commitlog cluster verify`.',
+  UNSUPPORTED: 'Follow the message. `commitlog cluster status` shows whether an upgrade is unfinished.',
+  HANDLER_FAILED: 'Correct the handler or callback, and start the consumer again. It continues at its saved cursor.',
 };

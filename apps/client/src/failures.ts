@@ -1,48 +1,14 @@
 import { inspect } from 'node:util';
 import { ApiError, type ApiErrorCode } from '@commitlog/api/client';
 import { BatchError, batchBytesMaxLargest, encodeBatch, type RecordInput } from '@commitlog/record';
-import {
-  type AppendOutcome,
-  type ArchiveProblem,
-  CommitlogError,
-  type CommitlogErrorCode,
-  type CommitlogErrorValues,
-} from './errors.js';
+import { type CommitlogErrorCode, sdkErrorTable } from './error-table.js';
+import { type AppendOutcome, type ArchiveProblem, CommitlogError, type CommitlogErrorValues } from './errors.js';
 
-/** Server error codes and their codes in this library. All others are `INTERNAL`. */
-const codes: Partial<Record<ApiErrorCode, CommitlogErrorCode>> = {
-  INVALID_REQUEST: 'INVALID_ARGUMENT',
-  INVALID_LOG_NAME: 'INVALID_ARGUMENT',
-  INVALID_OFFSET: 'INVALID_ARGUMENT',
-  INVALID_ARGUMENT: 'INVALID_ARGUMENT',
-  OFFSET_OUT_OF_RANGE: 'OFFSET_OUT_OF_RANGE',
-  OFFSET_MISMATCH: 'OFFSET_MISMATCH',
-  LOG_CLOSED: 'LOG_CLOSED',
-  LOG_NOT_FOUND: 'LOG_NOT_FOUND',
-  LOG_EXISTS: 'LOG_EXISTS',
-  DELETION_PENDING: 'DELETION_PENDING',
-  GROUP_NOT_FOUND: 'GROUP_NOT_FOUND',
-  GROUP_IN_USE: 'GROUP_IN_USE',
-  UNIMPLEMENTED: 'UNSUPPORTED',
-  FAILED_PRECONDITION: 'UNSUPPORTED',
-  UNKNOWN_PRODUCER: 'PRODUCER_FORGOTTEN',
-  SEQUENCE_GAP: 'PRODUCER_FORGOTTEN',
-  PRODUCER_FENCED: 'PRODUCER_FENCED',
-  MESSAGE_TOO_LARGE: 'TOO_LARGE',
-  PERMISSION_DENIED: 'PERMISSION_DENIED',
-  UNAUTHENTICATED: 'UNAUTHENTICATED',
-  DATA_LOSS: 'DAMAGED',
-  NOT_LEADER: 'UNAVAILABLE',
-  NO_LEADER: 'UNAVAILABLE',
-  STOPPING: 'UNAVAILABLE',
-  NODE_FAILED: 'UNAVAILABLE',
-  OUTCOME_UNKNOWN: 'UNAVAILABLE',
-  UNAVAILABLE: 'UNAVAILABLE',
-  OVERLOADED: 'OVERLOADED',
-  NO_SPACE: 'NO_SPACE',
-  RESOURCE_EXHAUSTED: 'LIMIT_REACHED',
-  DEADLINE_EXCEEDED: 'DEADLINE_EXCEEDED',
-};
+/** The code in this library for the code of a server. */
+function codeOf(serverCode: ApiErrorCode): CommitlogErrorCode {
+  const codes = Object.keys(sdkErrorTable) as CommitlogErrorCode[];
+  return codes.find((code) => sdkErrorTable[code].serverCodes?.includes(serverCode)) ?? 'INTERNAL';
+}
 
 /**
  * Whether a retry may succeed, on another server or later. A call that was cancelled by the server
@@ -71,20 +37,9 @@ export function missingRuleText(name: string): string {
   return `: for the partitions of "${name}", a rule must name "${name}/*"`;
 }
 
-/** Errors that stay until a program, its settings or its permissions change. */
-const finalCodes: ReadonlySet<CommitlogErrorCode> = new Set([
-  'INVALID_ARGUMENT',
-  'TOO_LARGE',
-  'LOG_NOT_FOUND',
-  'LOG_CLOSED',
-  'PERMISSION_DENIED',
-  'UNAUTHENTICATED',
-  'UNSUPPORTED',
-]);
-
 /** Whether a consumer must stop: it repeats all other calls until they succeed. */
 export function isFinal({ code }: CommitlogError): boolean {
-  return finalCodes.has(code);
+  return sdkErrorTable[code]?.isFinal === true;
 }
 
 /** Whether an append had no effect, because its records are invalid or too large. */
@@ -102,7 +57,7 @@ export function toCommitlogError(
     const text = cause.metadata[name];
     return text === undefined ? undefined : Number(text);
   };
-  return new CommitlogError(codes[cause.code] ?? 'INTERNAL', message, {
+  return new CommitlogError(codeOf(cause.code), message, {
     offset: numberOf('offset'),
     log: cause.code === 'OFFSET_MISMATCH' ? cause.metadata.log : undefined,
     expected: numberOf('expected'),

@@ -12,11 +12,13 @@
  * @packageDocumentation
  */
 export type { Cluster, ClusterServer } from './cluster/directory.js';
+export type { CommitlogErrorCode } from './error-table.js';
+/** @internal For `commitlog errors`. */
+export { sdkErrorTable } from './error-table.js';
 export {
   type AppendOutcome,
   type ArchiveProblem,
   CommitlogError,
-  type CommitlogErrorCode,
   type CommitlogErrorValues,
 } from './errors.js';
 export { connect } from './node/connect.js';

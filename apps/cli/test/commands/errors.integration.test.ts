@@ -1,4 +1,5 @@
 import { errorTable } from '@commitlog/api';
+import { sdkErrorTable } from '@commitlog/client';
 import { expect, it } from 'vitest';
 import { lastLine, typed } from '../command-line.js';
 
@@ -6,15 +7,21 @@ it('explains a code in any spelling', async () => {
   const { status, out } = await typed(['errors', 'offset-out-of-range']);
   expect(status).toBe(0);
   expect(out).toMatch(
-    /^OFFSET_OUT_OF_RANGE\n {2}means .*readable offsets.*\n {2}do .*log info.*\n {2}try again {2}no: .*\n {2}gRPC code {2}OUT_OF_RANGE\n$/,
+    /^OFFSET_OUT_OF_RANGE\n {2}means .*readable offsets.*\n {2}do .*log info.*\n {2}try again {3}no: .*\n {2}gRPC code {3}OUT_OF_RANGE\n {2}in the SDK {2}.*logWentBack.*\n$/,
   );
 });
 
-it('knows every error code of the server, with advice', async () => {
+it('explains a code that only the SDK has', async () => {
+  const { status, out } = await typed(['errors', 'HANDLER_FAILED']);
+  expect(status).toBe(0);
+  expect(out).toMatch(/^HANDLER_FAILED\n {2}means +a handler or callback.*\n {2}do +Correct the handler/);
+});
+
+it('knows every error code of the server and of the SDK, with advice', async () => {
   const { errors } = lastLine((await typed(['errors', '--json'])).out) as {
     errors: { code: string; advice: string }[];
   };
-  expect(errors.map(({ code }) => code)).toEqual(Object.keys(errorTable));
+  expect(errors.map(({ code }) => code)).toEqual(Object.keys({ ...errorTable, ...sdkErrorTable }));
   for (const { advice } of errors) expect(advice.length).toBeGreaterThan(10);
   expect((await typed(['errors'])).out.split('\n')).toHaveLength(errors.length + 2);
 });
