@@ -67,7 +67,7 @@ export async function checkBackup(): Promise<{ readonly runs: number; readonly r
 }
 
 function open(servers: readonly string[]): Promise<Commitlog<string>> {
-  return connect({ servers: [...servers], insecure: true, codec: text(), deadlineMs: 60_000 });
+  return connect({ servers: [...servers], insecure: true, codec: text(), deadline: '1min' });
 }
 
 /** Runs the bundled command. @returns its output */

@@ -68,7 +68,7 @@ export async function checkScale(): Promise<{ readonly nodes: number; readonly l
 }
 
 function open({ addresses }: TestCluster, log: string): Promise<Commitlog<string>> {
-  return connect({ servers: [...addresses], log, insecure: true, codec: text(), deadlineMs: 60_000 });
+  return connect({ servers: [...addresses], log, insecure: true, codec: text(), deadline: '1min' });
 }
 
 async function valuesOf(log: Commitlog<string>): Promise<readonly unknown[]> {

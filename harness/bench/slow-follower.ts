@@ -74,7 +74,7 @@ async function measure(): Promise<Result> {
   const leader = await cluster.leader(3);
   const slow = cluster.nodes.findLast((node) => node !== leader)!;
   await writeFile(cluster.faultPath(slow), '');
-  const log = await connect({ ...sdkSettingsOf(cluster), deadlineMs: 120_000 });
+  const log = await connect({ ...sdkSettingsOf(cluster), deadline: '2min' });
   const endMs = performance.now() + minutes * 60_000;
   const writing = keepInFlight({ inFlight: writers, ms: minutes * 60_000 }, () => log.append(value));
   const [samples, { calls: appended }] = await Promise.all([sampleUntil(endMs, leader, slow), writing]);

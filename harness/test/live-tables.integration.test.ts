@@ -16,7 +16,7 @@ let client: Commitlog;
 
 beforeAll(async () => {
   cluster = await secureCluster();
-  client = await connect({ servers: cluster.agents[0]!.address, tls: cluster.tls, deadlineMs: 60_000 });
+  client = await connect({ servers: cluster.agents[0]!.address, tls: cluster.tls, deadline: '1min' });
 });
 afterAll(async () => {
   await client.close();

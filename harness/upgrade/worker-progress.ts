@@ -107,6 +107,7 @@ async function runWorker(
     group: name,
     logs: name,
     concurrency: 'key',
+    // oxlint-disable-next-line typescript/no-deprecated -- earlier releases have only this name
     retryMs: { first: retryMs, max: retryMs },
     // Without this callback, the worker prints each planned failure.
     on: { retry: () => {} },

@@ -10,7 +10,7 @@ import { scratch } from './scratch.js';
 async function started() {
   const { dir } = await scratch();
   const cluster = await createTestCluster({ nodes: 1 });
-  const client = await connect({ servers: cluster.addresses, insecure: true, deadlineMs: 60_000 });
+  const client = await connect({ servers: cluster.addresses, insecure: true, deadline: '1min' });
   onTestFinished(async () => {
     vi.restoreAllMocks();
     await client.close();

@@ -48,7 +48,7 @@ let client: Commitlog;
 let stop: () => Promise<void>;
 beforeAll(async () => {
   const cluster = await createTestCluster({ nodes: 1 });
-  client = await connect({ servers: cluster.addresses, insecure: true, deadlineMs: 60_000 });
+  client = await connect({ servers: cluster.addresses, insecure: true, deadline: '1min' });
   stop = () => client.close().then(() => cluster.stop());
 });
 afterAll(() => stop());

@@ -105,7 +105,7 @@ export async function withConnect(
   const clients: Commitlog[] = [];
   const connect: Connect = async (settings) => {
     // The SDK's default is the same time.
-    const deadline = isPatient ? {} : { deadlineMs };
+    const deadline = isPatient ? {} : ({ deadline: `${deadlineMs}ms` } as const);
     const connecting = sdk.connect({
       servers,
       zone,

@@ -10,7 +10,7 @@ export interface ConnectedNode {
 }
 
 export async function connectedTo(agent: Agent): Promise<ConnectedNode> {
-  const client = await connect({ servers: [agent.address], insecure: true, codec: text(), deadlineMs: 60_000 });
+  const client = await connect({ servers: [agent.address], insecure: true, codec: text(), deadline: '1min' });
   onTestFinished(() => client.close());
   const environment = { COMMITLOG_INSECURE: 'true', COMMITLOG_SERVERS: agent.address, COMMITLOG_DEADLINE: '60s' };
   return { agent, client, environment };

@@ -83,7 +83,7 @@ async function blockedLog(name: string, settings: LogSettings = {}) {
 }
 
 async function hastyClient({ agent }: ConnectedNode): Promise<Commitlog<string>> {
-  const client = await connect({ servers: [agent.address], insecure: true, codec: text(), deadlineMs: 1500 });
+  const client = await connect({ servers: [agent.address], insecure: true, codec: text(), deadline: '1500ms' });
   onTestFinished(() => client.close());
   return client;
 }

@@ -9,7 +9,7 @@ import { connect, json } from '@commitlog/client';
 // Starts `worker.ts` twice, kills one process, and shows what they print.
 const cluster = await createTestCluster({ nodes: 3 });
 const servers = cluster.addresses.join();
-const client = await connect({ servers, insecure: true, deadlineMs: 60_000, codec: json<{ drink: string }>() });
+const client = await connect({ servers, insecure: true, deadline: '1min', codec: json<{ drink: string }>() });
 for (const log of ['orders/1', 'orders/2']) await client.logs.create(log);
 
 function start(name: string) {

@@ -20,7 +20,7 @@ const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`;
 
 // The application appends events, with the customer as the key.
 const cluster = await createTestCluster({ nodes: 1 });
-const client = await connect({ servers: cluster.addresses, insecure: true, deadlineMs: 60_000, codec: text() });
+const client = await connect({ servers: cluster.addresses, insecure: true, deadline: '1min', codec: text() });
 await client.logs.create('events');
 for (const event of ['ordered', 'paid']) {
   for (const customer of ['ada', 'bob', 'cy']) await client.log('events').append(event, { key: customer });
@@ -30,9 +30,9 @@ const group = client.consumer({
   group: 'webhooks',
   logs: 'events',
   concurrency: { by: 'key', running: 200 },
-  retryMs: { first: 100, max: 3_600_000 },
+  retry: { first: '100ms', max: '1h' },
   maxAttempts: 20,
-  handlerTimeoutMs: 30_000,
+  handlerTimeout: '30s',
 });
 const running = group.run(async ({ key, value }, { signal }) => {
   const { ok, status, body } = await fetch(`${url}/${key}/${value}`, { method: 'POST', signal });

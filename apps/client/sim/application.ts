@@ -93,10 +93,10 @@ export class Application {
         logs: [`${inputPrefix}*`, growingInput],
         concurrency,
         maxAttempts,
-        retryMs,
-        closeTimeoutMs: limitMs,
+        retry: { first: `${retryMs.first}ms`, max: `${retryMs.max}ms` },
+        closeTimeout: `${limitMs}ms`,
         ...limits,
-        ...(hasHandlerTimeout ? { handlerTimeoutMs: limitMs } : { slowHandlerMs: limitMs }),
+        ...(hasHandlerTimeout ? { handlerTimeout: `${limitMs}ms` } : { slowHandler: `${limitMs}ms` }),
         on: {
           skipped: () => this.#sometimes.reached('records were skipped'),
           error: ({ message, offset }) => {

@@ -69,7 +69,7 @@ describe('appends', () => {
   });
 
   test('appends and reads a record of 8 MiB among small ones', async () => {
-    const bytes = await connect({ servers: cluster.addresses, insecure: true, deadlineMs: 60_000 });
+    const bytes = await connect({ servers: cluster.addresses, insecure: true, deadline: '1min' });
     const large = Buffer.alloc(2 ** 23, 'large');
     const values = [Buffer.from('before'), large, Buffer.from('after')];
     const appended = await Promise.all(values.map((value) => bytes.append(value, { key: 'k' })));
@@ -115,7 +115,7 @@ describe('appends', () => {
       );
     };
     await setLimit(2 ** 20);
-    await using client = await connect({ ...to(), deadlineMs: 120_000 });
+    await using client = await connect({ ...to(), deadline: '2min' });
     await client.logs.create('photos', { replicas: 1 });
     const photos = client.log('photos');
     const large = 'x'.repeat(2 ** 21);
@@ -312,7 +312,7 @@ describe('connecting', () => {
   test('reports within the deadline that no server responds', async () => {
     const [port] = await freePorts(1);
     const time = new SimulatedTime();
-    const connected = connect({ servers: `127.0.0.1:${port}`, insecure: true, deadlineMs: 500 });
+    const connected = connect({ servers: `127.0.0.1:${port}`, insecure: true, deadline: '500ms' });
     await expect(time.within(500, connected)).rejects.toMatchObject({
       code: 'UNAVAILABLE',
       retryable: true,

@@ -13,7 +13,7 @@ import {
 
 let cluster: TestCluster;
 let client: Commitlog<unknown>;
-const open = () => connect({ servers: cluster.addresses, insecure: true, codec: json(), deadlineMs: 120_000 });
+const open = () => connect({ servers: cluster.addresses, insecure: true, codec: json(), deadline: '2min' });
 const patiently = { timeout: 120_000 };
 
 beforeAll(async () => {

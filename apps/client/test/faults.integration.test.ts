@@ -10,7 +10,7 @@ let log: Commitlog<string>;
 
 async function given(deadlineMs = 120_000): Promise<void> {
   cluster = await createTestCluster({ nodes: 3 });
-  log = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs });
+  log = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: `${deadlineMs}ms` });
 }
 
 afterEach(async () => {
@@ -127,7 +127,7 @@ test('many logs keep each record once and in order while one server after the ot
 
 test('a read does not continue in a new log with the name of its own', async () => {
   cluster = await createTestCluster({ nodes: 1 });
-  log = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 120_000 });
+  log = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: '2min' });
   const fill = async (...values: string[]): Promise<void> => {
     await log.logs.create('orders');
     for (const value of values) await log.log('orders').producer().append(value);
@@ -175,7 +175,7 @@ test('settles every call within its deadline while the cluster is down (ioredis 
     produced: producer.append('x'),
     flushed: producer.flush(),
     closed: producer.close(),
-    connected: connect({ servers, insecure: true, deadlineMs }),
+    connected: connect({ servers, insecure: true, deadline: `${deadlineMs}ms` }),
     following,
   };
   // The deadline of the read begins when it notices the end.

@@ -5,7 +5,7 @@ import { connect, json } from '../src/index.js';
 
 it('shares records with a Kafka client: key, headers, time and null values', async () => {
   const cluster = await createTestCluster({ nodes: 1, kafka: true });
-  const log = await connect({ servers: cluster.addresses, insecure: true, deadlineMs: 60_000 });
+  const log = await connect({ servers: cluster.addresses, insecure: true, deadline: '1min' });
   const kafka = new Kafka({ brokers: cluster.kafkaBrokers, logLevel: logLevel.NOTHING, connectionTimeout: 30_000 });
   const [producer, consumer] = [
     kafka.producer({ idempotent: true }),

@@ -162,7 +162,7 @@ test('takes another id for a forgotten one, unless an attempt may have committed
 
 test('does not let a log without its final marker delay the transactions of other logs', async () => {
   await create('stalled', 'healthy');
-  const impatient = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 2000 });
+  const impatient = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: '2s' });
   const mended = new AbortController();
   for (const { node } of cluster.agents.values()) {
     const mark = node.broker.mark.bind(node.broker);
@@ -248,7 +248,7 @@ test('transact commits the results of each record once, with the cursor', async 
 test('a successor of transact begins after a commit whose answer was lost', async () => {
   await fill('heir', 'tea');
   let closing: Promise<void> | undefined;
-  const impatient = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 2000 });
+  const impatient = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: '2s' });
   const first = copying('heir', impatient);
   const starts = [...cluster.agents.values()].map(({ node }) => vi.spyOn(node.groups.transactions, 'start'));
   failCommit('after', async () => {
@@ -272,7 +272,7 @@ test('a successor of transact begins after a commit whose answer was lost', asyn
 
 test('transact repeats the same request after its deadline', async () => {
   await fill('late', 'tea');
-  const impatient = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 2000 });
+  const impatient = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: '2s' });
   const missed = new AbortController();
   failCommit('after', () => once(missed.signal, 'abort'));
   const consumer = impatient.consumer({ group: 'late', logs: 'late-in', on: { error() {} } });

@@ -47,7 +47,7 @@ exitOnInterrupt();
 const cluster = await ProcessCluster.launch({ flags: withoutElections });
 await cluster.untilAllVote();
 const settings = sdkSettingsOf(cluster);
-const client = await connect({ ...settings, deadlineMs: 60_000 });
+const client = await connect({ ...settings, deadline: '1min' });
 for (const log of logs) await client.logs.create(log);
 say(`writing ${flags.records} records to each of ${logs.length} logs`);
 for (const log of logs) await fill(client.log(log), flags.records);

@@ -122,7 +122,7 @@ describe('three processes with certificates', () => {
 
   it("moves the SDK's appends to frames once a client is busy", async () => {
     const framedCalls = (): Promise<number> => cluster.total('commitlog_rpc_framed_calls');
-    await using client = await connect({ ...sdkSettingsOf(cluster), deadlineMs: 120_000 });
+    await using client = await connect({ ...sdkSettingsOf(cluster), deadline: '2min' });
     await client.logs.create('framed', { partitions: 12 });
     const log = await client.partitioned('framed');
     await Promise.all(log.partitions.map((partition) => partition.append(Buffer.alloc(0))));

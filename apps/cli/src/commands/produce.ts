@@ -40,7 +40,7 @@ interface Header {
  * How much longer than --deadline to wait for the acknowledgement of records that were sent. Most
  * elections end within this time, and the report then says exactly which records are in the log.
  */
-const settleMs = 30_000;
+const settle = '30s';
 /** After how long the user is told what the command waits for. */
 const silentMsMax = 5000;
 
@@ -157,7 +157,7 @@ async function produce(
   const { input, key, header: headers = [], name, tombstone = false } = options;
   const shared = { ...(key !== undefined && { key }), ...(headers.length > 0 && { headers }) };
   const progress = new Progress(world.err, world.clock);
-  const producer = new InputProducer({ settleMs, ...(name !== undefined && { name }) }, target);
+  const producer = new InputProducer({ settle, ...(name !== undefined && { name }) }, target);
   const { partitioned } = producer;
   let hasKeyless = false;
   const appended: InputReport = partitioned

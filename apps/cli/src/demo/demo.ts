@@ -106,7 +106,7 @@ class Demo {
     }
     const { connect } = await import('@commitlog/client');
     const { servers, tls, deadlineMs } = this.#cluster.connection();
-    const log = await connect({ servers, tls: tls!, deadlineMs });
+    const log = await connect({ servers, tls: tls!, deadline: `${deadlineMs}ms` });
     try {
       await this.#beat(signal);
       const text = await this.#appendText(log);

@@ -125,7 +125,7 @@ async function withArchivedLog() {
 
 it('tells a reader whether the archive is down or damaged, and where records continue', async () => {
   const { bucket, node, key } = await withArchivedLog();
-  const hasty = await connect({ servers: [node.agent.address], insecure: true, deadlineMs: 1000 });
+  const hasty = await connect({ servers: [node.agent.address], insecure: true, deadline: '1s' });
   onTestFinished(() => hasty.close());
   bucket.faultOf = () => 'deny';
   const outage = { code: 'UNAVAILABLE', retryable: true, archive: { problem: 'unavailable' } };

@@ -12,7 +12,7 @@ async function start(dir: string) {
   );
   onTestFinished(() => agent.stop());
   await agent.start();
-  const client = await connect({ servers: agent.address, insecure: true, codec: text(), deadlineMs: 60_000 });
+  const client = await connect({ servers: agent.address, insecure: true, codec: text(), deadline: '1min' });
   onTestFinished(() => client.close());
   const create = async (log: string): Promise<void> => {
     await client.logs.create(log);

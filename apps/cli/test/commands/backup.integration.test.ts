@@ -13,7 +13,7 @@ const environmentOf = (...addresses: string[]) => ({
   COMMITLOG_SERVERS: addresses.join(','),
 });
 const open = async (...servers: string[]): Promise<Commitlog<string>> => {
-  const log = await connect({ servers, insecure: true, codec: text(), deadlineMs: 60_000 });
+  const log = await connect({ servers, insecure: true, codec: text(), deadline: '1min' });
   onTestFinished(() => log.close());
   return log;
 };

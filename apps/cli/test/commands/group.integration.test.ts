@@ -86,12 +86,12 @@ it('the command line and the console list, retry and skip waiting jobs', async (
   await using client = await connect({ servers: environment.COMMITLOG_SERVERS!, insecure: true, codec: text() });
   await client.logs.create('mails');
   await client.log('mails').appendBatch(['bad', 'bad', 'fine'].map((value) => ({ key: 'a\x1b', value })));
-  const retryMs = { first: 600_000, max: 600_000 };
+  const retry = { first: '10min', max: '10min' } as const;
   const worker = client.consumer({
     group: 'mails',
     logs: 'mails',
     concurrency: { by: 'record' },
-    retryMs,
+    retry,
     on: { retry() {} },
   });
   void worker.run(({ value }) => (value === 'bad' ? Promise.reject(new Error('no\n\x1b[2J')) : undefined));
@@ -122,7 +122,7 @@ it('a consumer learns the retention of its log, and warns of a longer delay', as
   await run('log', 'create', 'brief', '--replicas', '1', '--retention', '1h');
   await using client = await connect({ servers: environment.COMMITLOG_SERVERS!, insecure: true });
   const warning = await new Promise<Error>((error) => {
-    void client.consumer({ group: 'brief', logs: 'brief', delayMs: 7_200_000, on: { error } }).run(() => {});
+    void client.consumer({ group: 'brief', logs: 'brief', delay: '2h', on: { error } }).run(() => {});
   });
   expect(warning.message).toContain('brief keeps records for only 3600000 ms');
 });

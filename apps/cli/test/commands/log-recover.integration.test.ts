@@ -37,7 +37,7 @@ async function firstEvent(node: string, lastEventId = ''): Promise<string> {
 
 it('an operator verifies a cluster, loses two of five nodes, and recovers a log', async () => {
   const root = await start();
-  const client = await connect({ servers: [...cluster.addresses], insecure: true, codec: text(), deadlineMs: 60_000 });
+  const client = await connect({ servers: [...cluster.addresses], insecure: true, codec: text(), deadline: '1min' });
   onTestFinished(() => client.close());
   await expect
     .poll(async () => lastLine((await run('cluster status --json')).out), patiently)

@@ -305,7 +305,7 @@ it('continues with another leader, while two commands run at once', async () => 
   const { dir } = await scratch();
   const cluster = await createTestCluster({ nodes: 3 });
   onTestFinished(() => cluster.stop());
-  const client = await connect({ servers: [...cluster.addresses], insecure: true, codec: text(), deadlineMs: 60_000 });
+  const client = await connect({ servers: [...cluster.addresses], insecure: true, codec: text(), deadline: '1min' });
   onTestFinished(() => client.close());
   const run = (line: string, servers = cluster.addresses.join(',')) =>
     typed([...line.split(' '), '--insecure', '--servers', servers, '--deadline', '1min'], { cwd: dir });

@@ -7,7 +7,7 @@ it('deletes logs whose node is down, and gives their names away only by force', 
   const cluster = await createTestCluster({ nodes: 2 });
   onTestFinished(() => cluster.stop());
   const servers = cluster.addresses[0]!;
-  const client = await connect({ servers, insecure: true, deadlineMs: 60_000 });
+  const client = await connect({ servers, insecure: true, deadline: '1min' });
   onTestFinished(() => client.close());
   const run = (...args: string[]) =>
     typed(['log', ...args, '--insecure', '--servers', servers], { environment: { COMMITLOG_DEADLINE: '60s' } });

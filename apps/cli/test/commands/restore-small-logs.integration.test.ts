@@ -26,7 +26,7 @@ async function started(dir: string, settings: { readonly bootstrap?: boolean } =
   );
   onTestFinished(() => agent.stop());
   await agent.start();
-  const client = await connect({ servers: [agent.address], insecure: true, codec: text(), deadlineMs: 20_000 });
+  const client = await connect({ servers: [agent.address], insecure: true, codec: text(), deadline: '20s' });
   onTestFinished(() => client.close());
   const stop = async (): Promise<void> => {
     await client.close();

@@ -26,7 +26,7 @@ it('ignores logs that it may not consume, and completes the JSON when refused', 
 it('exits with 3 and saves its cursors when a log is down, assigned or not', async () => {
   const cluster = await createTestCluster({ nodes: 3 });
   onTestFinished(() => cluster.stop());
-  await using client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 60_000 });
+  await using client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: '1min' });
   await client.logs.create('o/down', { replicas: 1 });
   for (const log of ['default', 'o/down']) await client.log(log).append(log);
   // The coordinator assigns a log at once if it knows where the group starts.

@@ -122,7 +122,7 @@ export class ConsumerEvents {
   }
 
   /** Warns once if retention may remove records before their delay has ended. */
-  delayed({ log, retentionMs }: groupsV1.AssignedLog, by: 'delayMs' | 'retryLater', delayMs: number): void {
+  delayed({ log, retentionMs }: groupsV1.AssignedLog, by: 'delay' | 'retryLater', delayMs: number): void {
     if (retentionMs === undefined || delayMs < retentionMs || this.#hasWarnedOfDelay) return;
     this.#hasWarnedOfDelay = true;
     const message = `${by} waits ${Math.round(delayMs)} ms, but ${log} keeps records for only ${retentionMs} ms, so they may be removed unprocessed. Shorten the delay, or raise the retention`;

@@ -312,7 +312,7 @@ export class GroupConsumer<T> implements Consumer<T> {
       throw invalid(`concurrency: expected 1, because ${how} processes the records of a log in order`);
     }
     if (how === 'for await' && this.#settings.handlerTimeoutMs !== undefined) {
-      throw invalid('handlerTimeoutMs: expected none, because the body of a loop cannot be repeated. Use run()');
+      throw invalid('handlerTimeout: expected none, because the body of a loop cannot be repeated. Use run()');
     }
     const use = { attempts: this.#attempts(), processorOf, inherits: how === 'run' };
     const { world, syncs } = this.#with;
@@ -365,7 +365,7 @@ export class GroupConsumer<T> implements Consumer<T> {
   #begin(assigned: groupsV1.AssignedLog, use: Use): LogWorker {
     const worker = this.#workers.begin(assigned, (partners) => this.#workerFor(assigned, partners, use));
     this.#with.onBegun?.(this.memberId, assigned, worker.unfinishedSeek?.offset);
-    if (assigned.replay === undefined) this.#events.delayed(assigned, 'delayMs', this.#settings.delayMs);
+    if (assigned.replay === undefined) this.#events.delayed(assigned, 'delay', this.#settings.delayMs);
     if (assigned.skipped > 0n) this.#skipped(assigned, Number(assigned.skipped));
     return worker;
   }

@@ -138,7 +138,7 @@ export class HandlerCalls {
         return;
       }
       call.isReported = true;
-      const message = `the handler for offset ${offset} of ${this.#log} has been running for ${Math.round((nowMs - startMs) / 100) / 10} s. Set handlerTimeoutMs to limit it, so that its record is retried and can be skipped`;
+      const message = `the handler for offset ${offset} of ${this.#log} has been running for ${Math.round((nowMs - startMs) / 100) / 10} s. Set handlerTimeout to limit it, so that its record is retried and can be skipped`;
       this.#with.onError(new CommitlogError('DEADLINE_EXCEEDED', message, { retryable: true, offset }));
     }
   }

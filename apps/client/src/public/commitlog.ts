@@ -57,7 +57,7 @@ export type FoundRecord<T> = LogRecord<T> & {
 export type DeleteOptions = Omit<AppendOptions, 'key'>;
 
 /**
- * A log of a cluster, with values of type `T`. Every call settles within `deadlineMs` and fails
+ * A log of a cluster, with values of type `T`. Every call settles within `deadline` and fails
  * only with a {@link CommitlogError}. Rejections that the program does not handle do not end the
  * process.
  */
@@ -203,7 +203,7 @@ export interface Commitlog<T = Uint8Array> {
   /**
    * Loads the current value of each key of a log or a partitioned log into memory, and keeps it up
    * to date. The table has all records that were acknowledged before this call. Loading may take
-   * longer than `deadlineMs`.
+   * longer than `deadline`.
    *
    * ```ts
    * await using customers = await client.table('customers', { codec: json<Customer>() });
@@ -252,7 +252,7 @@ export interface Commitlog<T = Uint8Array> {
 
   /**
    * Closes all consumers, waits for open appends, ends reads with `CLOSED`, and disconnects. Takes
-   * at most `deadlineMs`, and as long again for consumers, and for deletions in a partitioned log.
+   * at most `deadline`, and as long again for consumers, and for deletions in a partitioned log.
    * Never throws. A second call waits for the first.
    */
   close(): Promise<void>;
@@ -306,7 +306,7 @@ export interface PartitionedLog<T> {
   /**
    * Appends a tombstone to the partition of its key, as {@link Commitlog.delete} does. In a
    * compacted log, it then deletes the key from each other partition that has it. The search for
-   * these needs all partitions, and may take longer than `deadlineMs`. Later calls of `append` and
+   * these needs all partitions, and may take longer than `deadline`. Later calls of `append` and
    * `delete` with this key wait for it.
    *
    * @returns the position of the first tombstone

@@ -39,7 +39,7 @@ export interface ConsumerSettings<T> {
    * this process. Default: no delay.
    */
   readonly delay?: Duration;
-  /** As `delay`, in ms. */
+  /** @deprecated Use `delay`. */
   readonly delayMs?: number;
   /**
    * Maximum size of records that were read and wait for a handler, in bytes, for all logs together.
@@ -54,28 +54,28 @@ export interface ConsumerSettings<T> {
   readonly maxAttempts?: number;
   /** Time after which `on.error` and `group describe` report a running handler. Default `'30s'`. */
   readonly slowHandler?: Duration;
-  /** As `slowHandler`, in ms. */
+  /** @deprecated Use `slowHandler`. */
   readonly slowHandlerMs?: number;
   /**
    * Time after which a handler counts as failed, such as `'30s'`. Its `signal` is aborted, and the
    * next attempt does not wait for it. Not for `for await`. Default: no limit.
    */
   readonly handlerTimeout?: Duration;
-  /** As `handlerTimeout`, in ms. */
+  /** @deprecated Use `handlerTimeout`. */
   readonly handlerTimeoutMs?: number;
   /**
    * How long {@link Consumer.close} waits for running handlers, such as `'20s'`. Then their
    * `signal` is aborted, and the next owner gets their records. Default: no limit.
    */
   readonly closeTimeout?: Duration;
-  /** As `closeTimeout`, in ms. */
+  /** @deprecated Use `closeTimeout`. */
   readonly closeTimeoutMs?: number;
   /**
    * Delay before the second attempt, and the longest delay. It doubles each time. Jitter takes off
    * up to half, but never goes below `first`. Default `{ first: '100ms', max: '10s' }`.
    */
   readonly retry?: { readonly first: Duration; readonly max: Duration };
-  /** As `retry`, in ms. */
+  /** @deprecated Use `retry`. */
   readonly retryMs?: { readonly first: number; readonly max: number };
   /**
    * Log for records that cannot be processed. Default: `<log>.dead`, which the cluster creates.
@@ -148,7 +148,7 @@ export interface BatchOptions {
   readonly maxBytes?: number;
   /** How long a call that is not full waits for more records, such as `'2s'`. Default: no wait. */
   readonly maxWait?: Duration;
-  /** As `maxWait`, in ms. */
+  /** @deprecated Use `maxWait`. */
   readonly maxWaitMs?: number;
 }
 

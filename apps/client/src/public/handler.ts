@@ -8,7 +8,7 @@ export interface HandlerContext {
   readonly logId: string;
   /**
    * Aborted when another process may have taken over the log, when the group was reset, and after
-   * `handlerTimeoutMs` or `closeTimeoutMs`. The handler may then return or throw: its record does
+   * `handlerTimeout` or `closeTimeout`. The handler may then return or throw: its record does
    * not count as processed.
    */
   readonly signal: AbortSignal;

@@ -15,7 +15,7 @@ export interface ProducerSettings {
    * failure.
    */
   readonly settle?: Duration;
-  /** As `settle`, in ms. */
+  /** @deprecated Use `settle`. */
   readonly settleMs?: number;
 }
 

@@ -26,7 +26,7 @@ export interface ReadOptions {
    * {@link Reading.saveError}.
    *
    * A cursor is a consumer group with one member, and needs the permission `join`. One read has it
-   * at a time: another one fails with `UNAVAILABLE` after `deadlineMs`. In a fork, it begins at
+   * at a time: another one fails with `UNAVAILABLE` after `deadline`. In a fork, it begins at
    * the fork's own records, and skips those of the source.
    */
   readonly cursor?: string;
@@ -51,9 +51,9 @@ export interface ReadOptions {
    * - `linearizable`: includes all records that were committed when the read began, on any server.
    *   Needs a leader to begin. Waits for the transactions that are open then.
    * - Default: starts as `committed`. Without `follow`, the leader confirms the end before the read
-   *   ends, as for `linearizable`; `UNAVAILABLE` if no leader does within `deadlineMs`.
+   *   ends, as for `linearizable`; `UNAVAILABLE` if no leader does within `deadline`.
    *
-   * Without `follow`, a read that has waited `deadlineMs` for an open transaction fails with
+   * Without `follow`, a read that has waited `deadline` for an open transaction fails with
    * `DEADLINE_EXCEEDED`, which names the transaction.
    */
   readonly consistency?: 'committed' | 'linearizable';
@@ -98,7 +98,7 @@ export interface ReadOptions {
  * the first `next()`. In a compacted log, the offsets of removed records are left out.
  *
  * The iteration throws a {@link CommitlogError} with the `offset` at which to continue:
- * `OFFSET_OUT_OF_RANGE` if retention has removed the next record, `UNAVAILABLE` after `deadlineMs`
+ * `OFFSET_OUT_OF_RANGE` if retention has removed the next record, `UNAVAILABLE` after `deadline`
  * without a server. It recovers from other failures by itself. A read with a cursor skips removed
  * records instead of failing: see {@link ReadOptions.onSkipped}. If a recovery has removed records
  * that the read has passed, it throws `OFFSET_OUT_OF_RANGE` with `logWentBack`.

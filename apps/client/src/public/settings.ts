@@ -25,7 +25,7 @@ export interface ConnectSettings<T = Uint8Array> {
    * acknowledged, so that a busy cluster only slows it down.
    */
   readonly deadline?: Duration;
-  /** As `deadline`, in ms. */
+  /** @deprecated Use `deadline`. */
   readonly deadlineMs?: number;
   /** Connect with the first call. Default false: {@link connect} waits for a server, or throws. */
   readonly lazy?: boolean;

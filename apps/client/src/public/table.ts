@@ -36,7 +36,7 @@ export interface Table<T> extends Iterable<[string, T]> {
   /** Number of keys. */
   readonly size: number;
   /**
-   * Why the table does not follow its log at present, such as `UNAVAILABLE` after `deadlineMs`
+   * Why the table does not follow its log at present, such as `UNAVAILABLE` after `deadline`
    * without a server, or `LOG_NOT_FOUND`. It keeps trying.
    */
   readonly problem: CommitlogError | undefined;
@@ -59,7 +59,7 @@ export interface Table<T> extends Iterable<[string, T]> {
    * it, so the next `get` returns this value or a newer one.
    *
    * @throws CommitlogError (rejected) as an append does. `DEADLINE_EXCEEDED` without an `outcome`:
-   * the log has the record, but the table has not read it within another `deadlineMs`
+   * the log has the record, but the table has not read it within another `deadline`
    */
   set(key: Uint8Array | string, value: T): Promise<void>;
 

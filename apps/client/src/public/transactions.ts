@@ -58,7 +58,7 @@ export interface TransactionListOptions {
 
 /**
  * The transactions of a cluster, for operators. The policy names a transactional id as `group:ID`.
- * Each request settles within `deadlineMs` and fails only with a `CommitlogError`.
+ * Each request settles within `deadline` and fails only with a `CommitlogError`.
  */
 export interface Transactions {
   /**

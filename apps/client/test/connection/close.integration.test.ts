@@ -9,7 +9,7 @@ beforeAll(async () => {
 afterAll(() => cluster.stop());
 
 function open(): Promise<Commitlog<string>> {
-  return connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 30_000 });
+  return connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: '30s' });
 }
 
 test('a client waits for the appends of a closing log whose name is in use again', async () => {

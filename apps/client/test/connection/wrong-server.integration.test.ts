@@ -9,7 +9,12 @@ async function clientOf(respond: (stream: ServerHttp2Stream) => void, deadlineMs
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   onTestFinished(() => void server.close());
   const { port } = server.address() as AddressInfo;
-  const client = await connect({ servers: `127.0.0.1:${port}`, insecure: true, lazy: true, deadlineMs });
+  const client = await connect({
+    servers: `127.0.0.1:${port}`,
+    insecure: true,
+    lazy: true,
+    deadline: `${deadlineMs}ms`,
+  });
   onTestFinished(() => client.close());
   return client;
 }

@@ -125,7 +125,7 @@ describe('the size of a call', () => {
     const world = new BatchWorld().store(6);
     world.removed.set('jobs', [1]);
     world.trimmedOffset = 3;
-    world.start({ maxWaitMs: 100 }, { on: { skipped: () => world.calls.push([]) } });
+    world.start({ maxWait: '100ms' }, { on: { skipped: () => world.calls.push([]) } });
     await world.pass(1000);
     expect(world.calls).toEqual([[0, 2], [], [4, 5]]);
   });
@@ -137,10 +137,10 @@ describe('the size of a call', () => {
 });
 
 describe('waiting for more records', () => {
-  test('ends after maxWaitMs or with a full call, and each record keeps its time', async () => {
+  test('ends after maxWait or with a full call, and each record keeps its time', async () => {
     const world = new BatchWorld().store(1);
     const agesMs: number[] = [];
-    world.start({ maxRecords: 3, maxWaitMs: 500 }, {}, ({ records }) => {
+    world.start({ maxRecords: 3, maxWait: '500ms' }, {}, ({ records }) => {
       for (const { timeMs } of records) agesMs.push(world.clock.wallMs() - timeMs);
     });
     await world.pass(300);
@@ -149,9 +149,9 @@ describe('waiting for more records', () => {
     expect({ sizes: world.sizes, agesMs }).toEqual({ sizes: [2, 3], agesMs: [500, 200, 0, 0, 0] });
   });
 
-  test('neither shortens nor extends delayMs', async () => {
+  test('neither shortens nor extends the delay', async () => {
     const world = new BatchWorld().store(2);
-    world.start({ maxRecords: 10 }, { delayMs: 1000 });
+    world.start({ maxRecords: 10 }, { delay: '1s' });
     await world.pass(500);
     await world.store(3).pass(510);
     expect(world.sizes).toEqual([2]);
@@ -161,7 +161,7 @@ describe('waiting for more records', () => {
 
   test('does not delay close(), and leaves the records to the next owner', async () => {
     const world = new BatchWorld().store(2);
-    const consumer = world.start({ maxWaitMs: 60_000 });
+    const consumer = world.start({ maxWait: '1min' });
     await world.pass(2000);
     await Promise.all([consumer.close(), world.pass(100)]);
     world.start({ maxRecords: 2 });
@@ -171,7 +171,7 @@ describe('waiting for more records', () => {
 
   test('drops the records before a seek', async () => {
     const world = new BatchWorld().store(4);
-    const consumer = world.start({ maxWaitMs: 500 });
+    const consumer = world.start({ maxWait: '500ms' });
     await world.pass(100);
     consumer.seek('jobs', 2);
     await world.pass(1000);
@@ -206,14 +206,10 @@ describe('a call that fails', () => {
     const seen: string[] = [];
     const beganMs = world.clock.monotonicMs();
     for (let owners = 0; owners < 2; owners += 1) {
-      const consumer = world.start(
-        { maxRecords: 10 },
-        { retryMs: { first: 1000, max: 1000 } },
-        (batch, { attempt }) => {
-          seen.push(`${batch.records.length} at ${world.clock.monotonicMs() - beganMs}, attempt ${attempt}`);
-          throw new Error('refused');
-        },
-      );
+      const consumer = world.start({ maxRecords: 10 }, { retry: { first: '1s', max: '1s' } }, (batch, { attempt }) => {
+        seen.push(`${batch.records.length} at ${world.clock.monotonicMs() - beganMs}, attempt ${attempt}`);
+        throw new Error('refused');
+      });
       await world.pass(1200);
       await Promise.all([consumer.close(), world.pass(100)]);
     }
@@ -237,7 +233,7 @@ test('reports a failed call that is split at once', async () => {
 });
 
 describe('frequent handovers', () => {
-  const settings = { maxAttempts: 5, retryMs: { first: 1000, max: 1000 } };
+  const settings = { maxAttempts: 5, retry: { first: '1s', max: '1s' } } as const;
   async function handOver(world: BatchWorld, handler: Handler): Promise<void> {
     for (let owners = 0; owners < 20; owners += 1) {
       const consumer = world.start({ maxRecords: 10 }, settings, handler);

@@ -10,7 +10,7 @@ let other: Commitlog<string>;
 
 beforeAll(async () => {
   cluster = await createTestCluster({ nodes: 1 });
-  const settings = { servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 60_000 } as const;
+  const settings = { servers: cluster.addresses, insecure: true, codec: text(), deadline: '1min' } as const;
   [client, other] = await Promise.all([connect(settings), connect(settings)]);
 });
 afterAll(async () => {
@@ -189,7 +189,7 @@ test('a read with a cursor continues where the last one has ended', async () => 
 
 test('a read with a cursor fails when the client is closed, as other reads do', async () => {
   await client.logs.create('clicks');
-  const to = { servers: cluster.addresses, insecure: true, deadlineMs: 60_000 } as const;
+  const to = { servers: cluster.addresses, insecure: true, deadline: '1min' } as const;
   const third = await connect({ ...to, codec: text() });
   const records = third.log('clicks').read({ cursor: 'clicks', follow: true })[Symbol.asyncIterator]();
   await put('clicks', 'a');
@@ -200,7 +200,7 @@ test('a read with a cursor fails when the client is closed, as other reads do', 
 });
 
 test('a read with a cursor names a missing log as a possible cause', async () => {
-  const log = await connect({ servers: cluster.addresses, insecure: true, lazy: true, deadlineMs: 3000 });
+  const log = await connect({ servers: cluster.addresses, insecure: true, lazy: true, deadline: '3s' });
   const records = log.log('typo').read({ cursor: 'export' })[Symbol.asyncIterator]();
   await expect(records.next()).rejects.toThrow('another reader has it, or there is no log "typo"');
   await log.close();

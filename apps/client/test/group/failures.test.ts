@@ -13,7 +13,7 @@ afterEach(() => void vi.restoreAllMocks());
 type Settings = Partial<WorkerSettings<string>>;
 type Handler = Parameters<Consumer<string>['run']>[0];
 
-const retryMs = { first: 60_000, max: 60_000 };
+const retry = { first: '1min', max: '1min' } as const;
 const succeed = (): void => {};
 const postpone = (): Error => retryLater({ afterMs: 60_000 });
 function refuse(): never {
@@ -44,7 +44,10 @@ function start(settings: Settings, handler: Handler) {
 describe('without a callback, a consumer', () => {
   test('prints failures with their stack at a limited rate, and keeps them from on.error', async () => {
     const error = vi.fn<() => void>();
-    const { world, printed } = start({ retryMs: { first: 100, max: 100 }, maxAttempts: 1000, on: { error } }, refuse);
+    const { world, printed } = start(
+      { retry: { first: '100ms', max: '100ms' }, maxAttempts: 1000, on: { error } },
+      refuse,
+    );
     await world.pass(15_000);
     expect(printed).toEqual([
       expect.stringMatching(/attempt 1 at offset 0 of jobs.*\n {2}TypeError: refused\n +at .*failures\.test/),
@@ -64,7 +67,7 @@ describe('without a callback, a consumer', () => {
   });
 
   test('escapes and cuts the text of an error', async () => {
-    const { world, printed } = start({ retryMs }, () =>
+    const { world, printed } = start({ retry }, () =>
       Promise.reject(new Error(`\x1b[2J${'x'.repeat(1e5)}${'\n'.repeat(1e4)}`)),
     );
     await world.pass(100);
@@ -86,8 +89,8 @@ describe('without a callback, a consumer', () => {
   });
 
   test.each<[string, Settings, Handler, number]>([
-    ['delayMs', { delayMs: 60_000 }, succeed, 1],
-    ['delayMs', { delayMs: 1000 }, succeed, 0],
+    ['delay', { delay: '1min' }, succeed, 1],
+    ['delay', { delay: '1s' }, succeed, 0],
     ['retryLater', { concurrency: 'key' }, postpone, 1],
   ])('warns once if %s exceeds the retention: %j', async (by, settings, handler, count) => {
     const { world, printed } = start(settings, handler);
@@ -115,7 +118,7 @@ test.each([
 });
 
 test('an outage is printed although the program handles retries', async () => {
-  const { world, printed } = start({ retryMs, concurrency: { by: 'record' }, on: { retry() {} } }, refuse);
+  const { world, printed } = start({ retry, concurrency: { by: 'record' }, on: { retry() {} } }, refuse);
   world.put('jobs', ...Array(200).fill('a'));
   await world.pass(1000);
   expect(printed).toEqual([expect.stringContaining('101 records of jobs have failed in a row')]);
@@ -130,12 +133,12 @@ test('retryLater is no failure', async () => {
 describe('a member reports', () => {
   test.each<[string | undefined, Settings, Handler, ((started: ReturnType<typeof start>) => void)?]>([
     [undefined, {}, succeed],
-    ['retry', { retryMs }, refuse],
-    ['retry', { retryMs, concurrency: 'key' }, refuse],
+    ['retry', { retry }, refuse],
+    ['retry', { retry, concurrency: 'key' }, refuse],
     ['postponed', {}, postpone],
-    ['delay', { delayMs: 60_000 }, succeed],
+    ['delay', { delay: '1min' }, succeed],
     ['paused', {}, succeed, ({ consumer }) => consumer.pause()],
-    ['unfinished', { retryMs, concurrency: { by: 'key', running: 2, unfinished: 2 } }, refuse],
+    ['unfinished', { retry, concurrency: { by: 'key', running: 2, unfinished: 2 } }, refuse],
     [
       'dead-letter',
       { maxAttempts: 1 },
@@ -155,7 +158,7 @@ describe('a member reports', () => {
     ],
     [
       'unsaved-progress',
-      { retryMs, concurrency: 2 },
+      { retry, concurrency: 2 },
       ({ offset }) => offset === 0 && refuse(),
       ({ world }) => {
         world.progress = undefined;
@@ -173,7 +176,7 @@ describe('a member reports', () => {
   });
 
   test('the next retry only until the record has succeeded', async () => {
-    const { world, held } = start({ retryMs }, ({ offset }, { attempt }) => offset === 1 && attempt === 1 && refuse());
+    const { world, held } = start({ retry }, ({ offset }, { attempt }) => offset === 1 && attempt === 1 && refuse());
     await world.pass(2000);
     const failure = { offset: 1n, attempts: 1, error: 'TypeError: refused', isDeadLetter: false };
     const retryAtMs = held()[0]!.lastFailure!.timeMs + 60_000n;
@@ -193,7 +196,7 @@ describe('a member reports', () => {
   });
 
   test('a limited amount of error text', async () => {
-    const { world, held } = start({ retryMs }, () => Promise.reject(new Error('x'.repeat(1000))));
+    const { world, held } = start({ retry }, () => Promise.reject(new Error('x'.repeat(1000))));
     for (let at = 0; at < 500; at += 1) {
       world.put(`jobs/${at}`, 'a');
       world.assign(`jobs/${at}`);

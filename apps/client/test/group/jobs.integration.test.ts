@@ -10,7 +10,7 @@ beforeAll(async () => {
   // A number as concurrency warns that the records have keys.
   vi.spyOn(process, 'emitWarning').mockReturnValue();
   cluster = await createTestCluster({ nodes: 1 });
-  client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 60_000 });
+  client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: '1min' });
 });
 afterAll(async () => {
   await client.close();
@@ -49,8 +49,8 @@ async function queueOf(name: string, ...values: readonly string[]) {
     done,
     work: ({ start = (consumer) => consumer.run(handle), ...settings }: Way): Consumer<string> => {
       const on = { retry() {}, deadLetter() {}, error() {} };
-      const retryMs = { first: 600_000, max: 600_000 };
-      const consumer = client.consumer({ group: name, logs: name, retryMs, on, ...settings });
+      const retry = { first: '10min', max: '10min' } as const;
+      const consumer = client.consumer({ group: name, logs: name, retry, on, ...settings });
       void start(consumer, handle);
       return consumer;
     },

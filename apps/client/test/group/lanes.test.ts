@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { CommitlogError, type Consumer, giveUp, retryLater, type WorkerSettings } from '../../src/index.js';
 import { ModelWorld } from './model.js';
 
-const minute = { first: 60_000, max: 60_000 };
+const minute = { first: '1min', max: '1min' } as const;
 
 /** A log in which the record at each offset has the key that `keyOf` returns. */
 function backlog(count: number, keyOf: (offset: number) => string = String) {
@@ -42,7 +42,7 @@ const failBad = ({ key }: { key: Buffer | undefined }): void => {
 describe('a failing key', () => {
   test('stops no other key, and continues in order after its records were dropped', async () => {
     const { world, done, start } = backlog(25_000, badOrOwn);
-    start({ concurrency: 'key', retryMs: minute, prefetchBytes: 1e6 }, (record, { attempt }) => {
+    start({ concurrency: 'key', retry: minute, prefetchBytes: 1e6 }, (record, { attempt }) => {
       if (record.offset === 0 && attempt === 1) failBad(record);
     });
     await world.pass(900);
@@ -55,17 +55,17 @@ describe('a failing key', () => {
   test('holds up its log after 10,000 records with a released server, and says so once', async () => {
     const { world, done, errors, work } = backlog(10_500, badOrOwn);
     world.progress = undefined;
-    await work(5000, { concurrency: 'key', retryMs: minute }, failBad);
+    await work(5000, { concurrency: 'key', retry: minute }, failBad);
     expect([Math.max(...done), errors]).toEqual([9999, ['UNSUPPORTED']]);
   });
 
   test('continues at its first remaining record after a trim, with new attempts', async () => {
     const { world, work } = backlog(40, badOrOwn);
-    await work(100, { concurrency: 'key', retryMs: minute }, failBad);
+    await work(100, { concurrency: 'key', retry: minute }, failBad);
     world.starts.set('jobs', 15);
     const seen: string[] = [];
     const on = { skipped: (_log: string, count: number) => seen.push(`skipped ${count}`) };
-    await work(61_000, { concurrency: 'key', retryMs: minute, on }, ({ offset }, { attempt }) =>
+    await work(61_000, { concurrency: 'key', retry: minute, on }, ({ offset }, { attempt }) =>
       seen.push(`${offset} ${attempt}`),
     );
     expect(seen).toEqual(['skipped 15', '20 1', '30 1']);
@@ -92,7 +92,7 @@ describe.each([1, 5, 'key'] as const)('with concurrency %s', (concurrency) => {
     const { world, work } = backlog(1, badOrOwn);
     const calls: string[] = [];
     for (let owners = 0; owners < 6; owners += 1) {
-      await work(25_000, { concurrency, maxAttempts: 3, retryMs: minute }, (record, { attempt }) => {
+      await work(25_000, { concurrency, maxAttempts: 3, retry: minute }, (record, { attempt }) => {
         calls.push(`${attempt} at ${Math.floor(world.clock.monotonicMs() / 1000)}`);
         failBad(record);
       });
@@ -150,7 +150,7 @@ test.each([5, 'key'] as const)(
   'with concurrency %s, healthy records pass 90 that fail in a row',
   async (concurrency) => {
     const { done, work } = backlog(200);
-    await work(100, { concurrency, retryMs: minute }, ({ offset }) => offset < 90 && Promise.reject(new Error('full')));
+    await work(100, { concurrency, retry: minute }, ({ offset }) => offset < 90 && Promise.reject(new Error('full')));
     expect(done).toHaveLength(110);
   },
 );
@@ -176,7 +176,7 @@ test('records that a handler gives up are no outage', async () => {
 
 test('last attempts keep their time while one record in ten fails', async () => {
   const { world, done, work } = backlog(2000, badOrOwn);
-  await work(5500, { concurrency: 4, maxAttempts: 2, retryMs: { first: 5000, max: 5000 } }, failBad);
+  await work(5500, { concurrency: 4, maxAttempts: 2, retry: { first: '5s', max: '5s' } }, failBad);
   expect([world.valuesOf('jobs.dead').length, done.length]).toEqual([200, 1800]);
 });
 
@@ -310,7 +310,7 @@ test('fetches the first lane again while all ready ones are too far ahead', asyn
 test.each([{}, { handlerTimeoutMs: 5000 }])('each call has its own signal, with %j', async (settings) => {
   const { work } = backlog(3);
   const signals: AbortSignal[] = [];
-  await work(100, { concurrency: 3, closeTimeoutMs: 0, ...settings }, ({ offset }, context) => {
+  await work(100, { concurrency: 3, closeTimeout: '0ms', ...settings }, ({ offset }, context) => {
     signals.push({ ...context }.signal);
     return offset > 0 && new Promise(() => {});
   });
@@ -341,7 +341,7 @@ test('quick handlers store no progress', async () => {
 
 test('after a seek, no handler starts before the stored progress is gone', async () => {
   const { world, done, start } = backlog(10, badOrOwn);
-  const consumer = start({ concurrency: 'key', retryMs: minute }, failBad);
+  const consumer = start({ concurrency: 'key', retry: minute }, failBad);
   await world.pass(1100);
   world.trouble = new CommitlogError('UNAVAILABLE', 'no server');
   consumer.seek('jobs', 5);
@@ -433,7 +433,7 @@ test.each([
 
 test('one failing key does not stop a log with one handler', async () => {
   const { done, work } = backlog(3, badOrOwn);
-  await work(100, { concurrency: { by: 'key', running: 1 }, retryMs: minute }, failBad);
+  await work(100, { concurrency: { by: 'key', running: 1 }, retry: minute }, failBad);
   expect(done).toEqual([1, 2]);
 });
 

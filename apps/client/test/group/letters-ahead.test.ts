@@ -70,7 +70,7 @@ test('a letter stays pending if a trim removes its record between two attempts',
   world.assign('jobs');
   world.assigned[0]!.isRepeating = true;
   const on = { retry() {}, skipped() {} };
-  const consumer = world.consumer({ concurrency: 2, prefetchBytes: 1, retryMs: { first: 5000, max: 5000 }, on });
+  const consumer = world.consumer({ concurrency: 2, prefetchBytes: 1, retry: { first: '5s', max: '5s' }, on });
   void consumer.run(({ value }) => value === 'bad' && fail());
   await world.pass(2000);
   world.starts.set('jobs', 1);

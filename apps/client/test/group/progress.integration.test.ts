@@ -169,7 +169,7 @@ describe('a record that ends its process', () => {
     const { world, letters, worker } = clusterWith(1, 1);
     const attempts: number[] = [];
     for (const end of ['kill', 'kill', 'close', 'close', 'kill', 'close', 'close']) {
-      const { consumer, process } = worker({ maxAttempts: 1, closeTimeoutMs: 0 });
+      const { consumer, process } = worker({ maxAttempts: 1, closeTimeout: '0ms' });
       void consumer.run((_record, { attempt }) => attempts.push(attempt) && never);
       await world.pass(5000);
       if (end === 'kill') process.kill();
@@ -178,11 +178,11 @@ describe('a record that ends its process', () => {
     expect([letters, attempts]).toEqual([[], [1, 1, 1, 1, 1, 2, 2]]);
   });
 
-  test('is found if it does so after handlerTimeoutMs', async () => {
+  test('is found if it does so after handlerTimeout', async () => {
     const { world, letters, worker } = clusterWith(1, 1);
     for (let starts = 0; starts < 6; starts += 1) {
-      const retryMs = { first: 4000, max: 4000 };
-      const { consumer, process } = worker({ maxAttempts: 2, handlerTimeoutMs: 100, retryMs });
+      const retry = { first: '4s', max: '4s' } as const;
+      const { consumer, process } = worker({ maxAttempts: 2, handlerTimeout: '100ms', retry });
       void consumer.run(() => sleep(400, process.clock).then(() => process.kill()));
       await world.until(() => process.isDead, 6000);
     }
@@ -241,15 +241,15 @@ describe.each(Object.entries(withHandlers))('a handler of %s that never returns'
     expect(done).toEqual(['id1#1']);
   });
 
-  test('counts as failed after handlerTimeoutMs', async () => {
-    const { world, letters, signals, done } = hanging({ handlerTimeoutMs: 500, maxAttempts: 2 });
+  test('counts as failed after handlerTimeout', async () => {
+    const { world, letters, signals, done } = hanging({ handlerTimeout: '500ms', maxAttempts: 2 });
     await world.pass(4000);
     expect([letters, done]).toEqual([['id1#0'], ['id1#1']]);
     expect(signals[1]!.reason).toMatchObject({ code: 'DEADLINE_EXCEEDED', offset: 0 });
   });
 
-  test('delays close() by closeTimeoutMs, and leaves its record to the next member', async () => {
-    const { world, consumer, worker, handler, signals, done } = hanging({ closeTimeoutMs: 2000 });
+  test('delays close() by closeTimeout, and leaves its record to the next member', async () => {
+    const { world, consumer, worker, handler, signals, done } = hanging({ closeTimeout: '2s' });
     await world.pass(1000);
     void consumer.close().then(() => done.push('closed'));
     await world.pass(1900);

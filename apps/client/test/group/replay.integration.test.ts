@@ -19,7 +19,7 @@ const [older, forgetful] = [new Set<string>(), new Set<string>()];
 
 beforeAll(async () => {
   cluster = await createTestCluster({ nodes: 1 });
-  client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 60_000 });
+  client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: '1min' });
   const sync = Reflect.get(ConnectedWorld.prototype, 'sync');
   vi.spyOn(ConnectedWorld.prototype, 'sync').mockImplementation(function (this: ConnectedWorld, request, ...rest) {
     for (const member of request.members) {

@@ -290,7 +290,7 @@ test('attempts survive handovers while a lowered concurrency passes finished job
       if (offset === 0 && concurrency === 'key') throw retryLater({ afterMs: 1000 });
       if (offset === 1 && attempts.push(attempt) < 3) throw new Error('refused');
     };
-    const { consumer } = join(handler, { concurrency, retryMs: { first: 4000, max: 4000 } });
+    const { consumer } = join(handler, { concurrency, retry: { first: '4s', max: '4s' } });
     await world.pass(4000);
     void consumer.close();
   }
@@ -324,7 +324,7 @@ test('attempts survive handovers between the fronts of joined shares', async () 
     if (offset === failing && attempts.push(attempt) < 3) throw new Error('refused');
   };
   for (let workers = 0; workers < 3; workers += 1) {
-    const { consumer } = join(handler, { concurrency: 1, retryMs: { first: 4000, max: 4000 } });
+    const { consumer } = join(handler, { concurrency: 1, retry: { first: '4s', max: '4s' } });
     await world.pass(3900);
     void consumer.close();
     await world.pass(100);
@@ -342,7 +342,7 @@ test('a seek in a shared log waits for a long job of its own worker', async () =
         seeker = workers[at]!.consumer;
         return work(40_000);
       },
-      { slowHandlerMs: 60_000 },
+      { slowHandler: '1min' },
     ),
   );
   await world.pass(2000);

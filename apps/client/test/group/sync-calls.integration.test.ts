@@ -15,7 +15,7 @@ async function clientOf(methods: Pick<Service, 'sync' | 'syncStream'>): Promise<
   serveOnly(server, groupsV1.GroupsDefinition, methods);
   await server.start();
   onTestFinished(() => server.stop(0));
-  const client = await connect({ servers: `127.0.0.1:${server.port}`, insecure: true, deadlineMs: 60_000 });
+  const client = await connect({ servers: `127.0.0.1:${server.port}`, insecure: true, deadline: '1min' });
   onTestFinished(() => client.close());
   return client;
 }

@@ -4,7 +4,7 @@ import { type Commitlog, connect, json } from '../../src/index.js';
 
 let cluster: TestCluster;
 let client: Commitlog<unknown>;
-const open = () => connect({ servers: cluster.addresses, insecure: true, codec: json(), deadlineMs: 120_000 });
+const open = () => connect({ servers: cluster.addresses, insecure: true, codec: json(), deadline: '2min' });
 
 beforeAll(async () => {
   cluster = await createTestCluster({ nodes: 3 });

@@ -13,7 +13,7 @@ const homeOf = (key: string, count: number) => partitionOf(key, { count, hash: '
 const [staying, moving] = [0, 1].map((home) => keys.find((key) => homeOf(key, 2) === home)!) as [string, string];
 
 function open(settings = {}) {
-  return connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 60_000, ...settings });
+  return connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: '1min', ...settings });
 }
 
 async function newClient(settings = {}) {
@@ -137,7 +137,7 @@ test('repeats an append to a new partition that an earlier log with this name al
 });
 
 test('appends again after a log with fewer partitions has taken the name', async () => {
-  const log = (await newClient({ deadlineMs: 1000 })).log('shrunk');
+  const log = (await newClient({ deadline: '1s' })).log('shrunk');
   const append = () => vi.waitFor(() => log.append('tea', { key: staying }), patience);
   await admin.logs.create('shrunk', { partitions: 1 });
   await grow('shrunk', 2);

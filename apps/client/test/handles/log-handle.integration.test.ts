@@ -8,7 +8,7 @@ let client: Commitlog<string>;
 let logs = 0;
 const keys = ['a', 'b', 'c', 'd', 'e', 'f'];
 const mixed = keys.map((key) => ({ key, value: key }));
-const open = () => connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 120_000 });
+const open = () => connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: '2min' });
 
 async function all<I>(items: AsyncIterable<I>): Promise<I[]> {
   const found: I[] = [];

@@ -8,7 +8,7 @@ let client: Commitlog<string>;
 beforeAll(async () => {
   // On a busy machine, three servers in this process need much longer for 150 new logs.
   cluster = await createTestCluster({ nodes: 3 });
-  client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 120_000 });
+  client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: '2min' });
 });
 afterAll(async () => {
   await client.close();
@@ -152,7 +152,7 @@ describe('logs of a cluster', () => {
 test('the first append creates a log, if the servers allow it', async () => {
   const small = await createTestCluster({ nodes: 1, settings: { 'auto-create': true } });
   try {
-    const to = { servers: small.addresses, insecure: true, deadlineMs: 60_000 } as const;
+    const to = { servers: small.addresses, insecure: true, deadline: '1min' } as const;
     const log = await connect({ ...to, codec: text(), log: 'shops/new' });
     await expect(valuesOf(log)).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
     await log.append('tea');

@@ -20,7 +20,7 @@ async function valuesOf(records: AsyncIterable<{ readonly value: string }>): Pro
 
 beforeAll(async () => {
   cluster = await createTestCluster({ nodes: 1 });
-  client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 120_000 });
+  client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: '2min' });
   sales = await client.partitioned('sales', 3);
   await Promise.all(keys.map((key) => sales.append(key, { key })));
 });
@@ -219,7 +219,7 @@ test('ifMissing creates a missing log, and leaves one of either kind unchanged',
 
 /** Handles of other clients, from before the log grew. The key `a` has moved to partition 1. */
 async function staleHandles(name: string) {
-  const other = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 120_000 });
+  const other = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: '2min' });
   onTestFinished(() => other.close());
   const stale = await other.partitioned(name, 1);
   await stale.partitionOf('a').appendBatch(['0', '1'].map((value) => ({ key: 'a', value })));

@@ -13,7 +13,7 @@ let channel: ApiChannel;
 
 beforeAll(async () => {
   cluster = await createTestCluster({ nodes: 1 });
-  client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs });
+  client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: `${deadlineMs}ms` });
   const credentials = ChannelCredentials.createInsecure();
   channel = new ApiChannel({ target: cluster.addresses[0]!, deadlineMs }, { credentials });
 });
@@ -40,7 +40,12 @@ async function relayed(method: string, intercept: (send: () => Promise<unknown>)
   }
   await relay.start();
   onTestFinished(() => relay.stop(0));
-  const admin = await connect({ servers: `127.0.0.1:${relay.port}`, insecure: true, lazy: true, deadlineMs });
+  const admin = await connect({
+    servers: `127.0.0.1:${relay.port}`,
+    insecure: true,
+    lazy: true,
+    deadline: `${deadlineMs}ms`,
+  });
   onTestFinished(() => admin.close());
   return admin;
 }

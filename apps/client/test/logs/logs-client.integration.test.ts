@@ -51,7 +51,7 @@ async function serve(answer: () => { log: logsV1.LogDescription }, onDescribe = 
 }
 
 async function connectTo(...how: Parameters<typeof serve>) {
-  const log = await connect({ servers: await serve(...how), insecure: true, lazy: true, deadlineMs: 60_000 });
+  const log = await connect({ servers: await serve(...how), insecure: true, lazy: true, deadline: '1min' });
   onTestFinished(() => log.close());
   return log;
 }
@@ -79,7 +79,7 @@ test('sends deletions to two servers in turn, although it reads before each', as
   const answerOf = (id: string) => () => ({ log: logsV1.LogDescription.fromPartial({ id }) });
   const reached = new Set<string>();
   const both = await Promise.all(['a', 'b'].map((id) => serve(answerOf(id))));
-  const log = await connect({ servers: both, insecure: true, lazy: true, deadlineMs: 60_000 });
+  const log = await connect({ servers: both, insecure: true, lazy: true, deadline: '1min' });
   onTestFinished(() => log.close());
   while (reached.size < 2) reached.add((await log.logs.create('orders')).id);
 

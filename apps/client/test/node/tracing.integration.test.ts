@@ -82,7 +82,7 @@ test('each attempt runs in a linked span, whose context its results carry', asyn
   const { client, log } = await open('jobs', true);
   const origin = await request(() => log.append('tea'));
   const active: RecordedSpan[] = [];
-  const consumer = client.consumer({ group: 'billing', logs: 'jobs', retryMs: { first: 1, max: 1 } });
+  const consumer = client.consumer({ group: 'billing', logs: 'jobs', retry: { first: '1ms', max: '1ms' } });
   const starter = await request(() => {
     void consumer.transform({ to: 'default', codec: text() }, async ({ value }, { attempt }) => {
       active.push(trace.getActiveSpan() as unknown as RecordedSpan);

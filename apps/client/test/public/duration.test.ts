@@ -33,6 +33,21 @@ it('accepts a unit in each duration of a consumer', () => {
   expect(verdictOf(retryLater({ after: '5min' }))).toEqual({ afterMs: 300_000 });
 });
 
+it('accepts a number under the former name of each duration', () => {
+  const settings = {
+    delayMs: 1,
+    slowHandlerMs: 2,
+    handlerTimeoutMs: 3,
+    closeTimeoutMs: 4,
+    retryMs: { first: 5, max: 6 },
+  };
+  expect(checked(settings)).toMatchObject(settings);
+  expect(warningsOf(settings)).toEqual([]);
+  const [batches, producer] = [{ maxWaitMs: 7 }, { settleMs: 8 }];
+  expect(batchSettingsOf(batches, checked({}))).toMatchObject(batches);
+  expect(senderSettingsOf(producer, { components: {} } as never)).toMatchObject(producer);
+});
+
 it.each<[NonNullable<ConsumerOptions<unknown>['retry']>, number, number]>([
   [{}, 100, 10_000],
   [{ first: '1s' }, 1000, 10_000],

@@ -14,7 +14,7 @@ test.each([
   ['an invalid time', { producerTimeMs: 'now' }],
   ['an invalid key', { key: 5 }],
 ])('refuses an append with %s, and keeps no open append', async (_name, options) => {
-  const log = await connect({ servers, insecure: true, codec: text(), lazy: true, deadlineMs: 60_000 });
+  const log = await connect({ servers, insecure: true, codec: text(), lazy: true, deadline: '1min' });
   const invalid = { name: 'CommitlogError', code: 'INVALID_ARGUMENT', outcome: 'not-applied' };
   await expect(log.append('a', options as never)).rejects.toMatchObject(invalid);
   await log.close();

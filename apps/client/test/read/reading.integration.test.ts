@@ -19,7 +19,7 @@ const longDeadlineMs = 60_000;
 
 async function given(read: Read, deadlineMs = 5000): Promise<{ server: FakeServer; log: Commitlog<string> }> {
   const server = await FakeServer.start(read);
-  const log = await connect({ servers: server.address, insecure: true, codec: text(), deadlineMs });
+  const log = await connect({ servers: server.address, insecure: true, codec: text(), deadline: `${deadlineMs}ms` });
   open.push(
     () => server.stop(),
     () => log.close(),

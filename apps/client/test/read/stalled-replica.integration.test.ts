@@ -8,7 +8,7 @@ test('following reads leave a follower whose disk is full', async () => {
   onTestFinished(() => disks.mockRestore());
   const cluster = await createTestCluster({ nodes: 3 });
   onTestFinished(() => cluster.stop());
-  const client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 120_000 });
+  const client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: '2min' });
   onTestFinished(() => client.close());
   await client.logs.create('orders');
   const logs = [client, client.log('orders')];

@@ -24,7 +24,7 @@ test('appends to several logs of a server that has no shared calls, and reads th
   await server.start();
   onTestFinished(() => server.stop(0));
   const address = `127.0.0.1:${server.port}`;
-  const client = await connect({ servers: address, insecure: true, lazy: true, codec: text(), deadlineMs: 60_000 });
+  const client = await connect({ servers: address, insecure: true, lazy: true, codec: text(), deadline: '1min' });
   onTestFinished(() => client.close());
   // Four of them try to share a call.
   const logs = Array.from({ length: 12 }, (_, at) => client.log(`orders/${at}`));
