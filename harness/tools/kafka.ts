@@ -3,9 +3,8 @@
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { connect } from 'node:net';
-import { delimiter, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { javaTls, type Properties, writeJavaSettings, writeProperties } from '../cluster/kafka-access.js';
+import { join } from 'node:path';
+import { javaTls, type Properties, writeProperties } from '../cluster/kafka-access.js';
 import type { NodeProcess, ProcessCluster } from '../cluster/process-cluster.js';
 import { eventually } from '../cluster/waiting.js';
 import { canDownload, download, runTool } from './cache.js';
@@ -51,17 +50,6 @@ export async function startKafka(cluster: ProcessCluster, options: BrokerOptions
   };
   await Promise.all(cluster.nodes.map(start));
   for (const node of cluster.nodes) await eventually(() => accepts(node), { check: cluster.checkRunning });
-}
-
-/**
- * The command for a source file that uses Kafka's client, on a JVM with default settings. The
- * program gets the path of the client's properties, and can import `harness.Topics`.
- */
-export async function javaClientCommand(cluster: ProcessCluster, source: string): Promise<string[]> {
-  const classes = join(cluster.dir, 'classes');
-  const classPath = `${await kafkaClassPath()}${delimiter}${classes}`;
-  await runTool(['javac', '-cp', classPath, '-d', classes, fileURLToPath(new URL('Topics.java', import.meta.url))]);
-  return ['java', '-cp', classPath, source, await writeJavaSettings(cluster)];
 }
 
 async function propertiesOf(cluster: ProcessCluster, node: NodeProcess): Promise<Properties> {

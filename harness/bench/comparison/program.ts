@@ -1,24 +1,25 @@
 import { exitOnInterrupt } from '../../cluster/interrupt.js';
-import type { System } from './system.js';
-import type { Turns } from './turns.js';
+import type { Plan } from './plan.js';
+import { RunningSystem, type Slice } from './running-system.js';
+import { Schedule } from './schedule.js';
+import type { Client, System, Throughput } from './system.js';
 
-interface Benchmark<Name extends string> {
+interface Benchmark<Name extends string, Figures extends Throughput> {
   readonly names: readonly Name[];
-  readonly turns: Pick<Turns<Name, never>, 'failures' | 'say' | 'stop'>;
-  systemOf(name: Name): System<unknown> & { readonly title?: string };
+  systemOf(name: Name): System<Client<Figures>>;
   /** @param names the systems that can run on this machine */
-  run(names: readonly Name[]): Promise<void>;
+  planOf(names: readonly Name[]): Plan<Name>;
+  sliceText(this: void, slice: Slice<Figures>): string;
   /** The result so far, for --json. */
-  result(): object;
-  printTables(): void;
+  result(schedule: Schedule<Name, Figures>): object;
+  printTables(schedule: Schedule<Name, Figures>): void;
 }
 
-/** Runs a comparison, prints its result, and exits: with status 1 if a turn has failed. */
-export async function runComparison<Name extends string>(
+/** Runs a comparison, prints its result, and exits: with status 1 if a case has failed. */
+export async function runComparison<Name extends string, Figures extends Throughput>(
   { json }: { readonly json: boolean },
-  benchmark: Benchmark<Name>,
+  benchmark: Benchmark<Name, Figures>,
 ): Promise<never> {
-  const { turns } = benchmark;
   exitOnInterrupt();
   const names: Name[] = [];
   for (const name of benchmark.names) {
@@ -28,17 +29,23 @@ export async function runComparison<Name extends string>(
       process.exit(1);
     });
     if (problem === undefined) names.push(name);
-    else turns.say(`${system.title ?? name} is left out: ${problem}`);
+    else say(`${system.title ?? name} is left out: ${problem}`);
   }
-  // An interrupted run prints the rounds that it has.
+  const start = (name: Name): Promise<RunningSystem<Figures>> => RunningSystem.start(benchmark.systemOf(name));
+  const schedule = new Schedule(benchmark.planOf(names), { start, sliceText: benchmark.sliceText, say });
+  // An interrupted run prints the slices that it has.
   process.on('exit', () => {
-    if (json) console.log(JSON.stringify({ ...benchmark.result(), failures: turns.failures }));
+    if (json) console.log(JSON.stringify({ ...benchmark.result(schedule), failures: schedule.failures }));
     else {
-      benchmark.printTables();
-      for (const failure of turns.failures) console.log(`FAILED: ${failure}`);
+      benchmark.printTables(schedule);
+      for (const failure of schedule.failures) console.log(`FAILED: ${failure}`);
     }
   });
-  await benchmark.run(names);
-  for (const name of names) await turns.stop(name);
-  process.exit(turns.failures.length === 0 ? 0 : 1);
+  await schedule.run();
+  process.exit(schedule.failures.length === 0 ? 0 : 1);
+}
+
+/** Prints progress to standard error, with the seconds since the start. */
+function say(line: string): void {
+  console.error(`${process.uptime().toFixed(0).padStart(4)} s  ${line}`);
 }

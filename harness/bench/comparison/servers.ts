@@ -1,14 +1,25 @@
 /** The servers of Commitlog and of Kafka, and the Java client that can drive both. */
 import { existsSync } from 'node:fs';
-import { resolve } from 'node:path';
-import { javaClientCommand, prepareKafka, startKafka } from '../../tools/kafka.js';
+import { readdir } from 'node:fs/promises';
+import { delimiter, join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { writeJavaSettings } from '../../cluster/kafka-access.js';
+import type { ProcessCluster } from '../../cluster/process-cluster.js';
+import { runTool } from '../../tools/cache.js';
+import { kafkaClassPath, prepareKafka, startKafka } from '../../tools/kafka.js';
 import { Driver } from './driver.js';
-import type { System } from './system.js';
+import { type Client, clientIn, type System, type Throughput } from './system.js';
 
 /** A system without a client. */
 export type Servers = System<void>;
 
-export const kafkaServers: Servers = { prepare: prepareKafka, start: (cluster) => startKafka(cluster) };
+/** This checkout. */
+export const root: string = fileURLToPath(new URL('../../..', import.meta.url));
+const javaSources = fileURLToPath(new URL('../java', import.meta.url));
+
+export function kafkaServers(): Servers {
+  return { firstWarmUpMsMin: 300_000, prepare: prepareKafka, start: (cluster) => startKafka(cluster) };
+}
 
 /** The nodes of a checkout's build. */
 export function commitlogServers(checkout: string, flags: readonly string[] = []): Servers {
@@ -26,14 +37,26 @@ export function commitlogServers(checkout: string, flags: readonly string[] = []
   };
 }
 
-/** @param source a Java program that answers the commands of a {@link Driver} */
-export function byJavaClient(servers: Servers, source: string): System<Driver> {
+/** @param benchmark chooses the load in KafkaDriver.java */
+export function byJavaClient<Figures extends Throughput>(
+  servers: Servers,
+  benchmark: 'peers' | 'pipeline' | 'transactions',
+): System<Client<Figures>> {
   return {
     ...(servers.nodes && { nodes: { ...servers.nodes, hasKafka: true } }),
+    firstWarmUpMsMin: servers.firstWarmUpMsMin ?? 60_000,
     prepare: async () => (await servers.prepare()) ?? (await prepareKafka()),
     async start(cluster) {
       await servers.start(cluster);
-      return new Driver(await javaClientCommand(cluster, source), cluster.stopped);
+      return clientIn(new Driver([...(await compiledDriver(cluster)), benchmark], cluster.stopped));
     },
   };
+}
+
+/** The command of the Java driver, on a JVM with default settings. */
+async function compiledDriver(cluster: ProcessCluster): Promise<string[]> {
+  const classes = join(cluster.dir, 'classes');
+  const classPath = `${await kafkaClassPath()}${delimiter}${classes}`;
+  await runTool(['javac', '-cp', classPath, '-d', classes, ...(await readdir(javaSources))], javaSources);
+  return ['java', '-cp', classPath, 'KafkaDriver', await writeJavaSettings(cluster)];
 }

@@ -12,21 +12,20 @@
  */
 
 import { integer, readFlags, someOf } from '../../../scripts/kit/flags.js';
-import { within } from '../../cluster/waiting.js';
-import { settle, startMeter } from '../comparison/meter.js';
 import { runComparison } from '../comparison/program.js';
-import { startSystem } from '../comparison/system.js';
-import { Turns } from '../comparison/turns.js';
+import type { Slice } from '../comparison/running-system.js';
+import type { Schedule } from '../comparison/schedule.js';
+import { warmUpText } from '../comparison/warm-up.js';
 import { commitlog } from './commitlog.js';
 import { etcd } from './etcd.js';
 import { kafka } from './kafka.js';
 import { nats, natsSync } from './nats.js';
-import { type Results, ratiosOf, type SystemResult, summaryOf } from './report.js';
-import { caseNames, type Durations, limitMsOf, type Peer, type SystemName, systemNames } from './system.js';
-import { defaultLimits, type WarmUp, warmUntilLevel } from './warm-up.js';
+import { type Results, ratiosOf, summaryOf } from './report.js';
+import { caseNames, type Peer, type SystemName, systemNames, type Turn } from './system.js';
 
 const systems: Readonly<Record<SystemName, Peer>> = { commitlog, etcd, natsSync, nats, kafka };
 const leadInMs = 500;
+const defaultWarmUpSeconds = 50;
 
 const flags = readFlags('pnpm bench peers', {
   systems: someOf(systemNames),
@@ -34,77 +33,52 @@ const flags = readFlags('pnpm bench peers', {
   rounds: integer({ min: 1, max: 100, default: 3 }),
   maxWarmUp: integer({ min: 0, max: 3600, default: undefined }, 'SECONDS'),
 });
-const turns = new Turns((name: SystemName) => startSystem(systems[name]));
-const { say } = turns;
-const measured = new Map<SystemName, readonly SystemResult[]>();
-const warmUps: Partial<Record<SystemName, WarmUp>> = {};
+const sliceMs = caseNames.length * 1000 * flags.seconds;
+const setup = { title: 'all cases', open: '', fullSpeed: '0' };
 await runComparison(flags, {
   names: flags.systems ?? systemNames,
-  turns,
-  systemOf: (name) => systems[name],
-  run,
-  result: () => ({ systems: resultsSoFar(), ratios: ratiosOf(resultsSoFar()), warmUps }),
+  systemOf(name) {
+    const { firstWarmUpMsMin = 0 } = systems[name];
+    return { ...systems[name], firstWarmUpMsMin: Math.min(firstWarmUpMsMin, 1000 * (flags.maxWarmUp ?? Infinity)) };
+  },
+  planOf: (names) => ({
+    groups: [names],
+    cases: [{ title: setup.title, setup, load: String(leadInMs), slices: flags.rounds, sliceMs }],
+    rounds: 1,
+    warmUp: { maxMs: 1000 * (flags.maxWarmUp ?? defaultWarmUpSeconds), measuredMs: sliceMs },
+  }),
+  sliceText,
+  result(schedule) {
+    const results = resultsOf(schedule);
+    const warmUps = systemNames.flatMap((name) => {
+      const warmUp = schedule.slicesOf(name)[0]?.warmUp;
+      return warmUp === undefined ? [] : [[name, { seconds: warmUp.seconds, isLevel: warmUp.isLevel }]];
+    });
+    return { systems: results, ratios: ratiosOf(results), warmUps: Object.fromEntries(warmUps) };
+  },
   printTables,
 });
 
-async function run(names: readonly SystemName[]): Promise<void> {
-  // The first turn only warms up.
-  for (const name of names) await takeTurn(name);
-  for (let round = 1; round <= flags.rounds; round += 1) {
-    for (const name of names) {
-      await takeTurn(name, async () => {
-        const result = await measure(name, `round ${round}`, { leadInMs, measuredMs: flags.seconds * 1000 });
-        measured.set(name, [...(measured.get(name) ?? []), result]);
-      });
-    }
-  }
+function sliceText(slice: Slice<Turn>): string {
+  const rates = caseNames.map((name) => `${name} ${slice[name].recordsPerSecond}/s`).join(', ');
+  return `${rates}; p50 of one ${slice.one.p50Ms} ms, ${slice.peakRssMb} MB, waiting systems ${slice.waitingCores} cores`;
 }
 
-async function takeTurn(name: SystemName, work?: () => Promise<void>): Promise<void> {
-  const hasSucceeded = await turns.attempt(name, async () => {
-    const { cluster } = await turns.warm(name, () => warmUp(name));
-    await work?.();
-    await settle(cluster);
+function resultsOf(schedule: Schedule<SystemName, Turn>): Results {
+  const entries = systemNames.map((name) => {
+    const slices = schedule.slicesOf(name);
+    return [name, slices.length === 0 ? null : summaryOf(slices)];
   });
-  if (!hasSucceeded) await turns.stop(name);
+  return Object.fromEntries(entries);
 }
 
-async function warmUp(name: SystemName): Promise<void> {
-  const limits = systems[name].warmUp ?? defaultLimits;
-  const maxMs = flags.maxWarmUp === undefined ? limits.maxMs : flags.maxWarmUp * 1000;
-  warmUps[name] = await warmUntilLevel((durations) => measure(name, 'warm-up', durations), { ...limits, maxMs });
-  say(`${name}: ${warmUpText(warmUps[name])}`);
-}
-
-async function measure(name: SystemName, what: string, durations: Durations): Promise<SystemResult> {
-  const { cluster, client } = turns.running.get(name)!;
-  const readMeter = await startMeter(cluster);
-  const speeds = await within(limitMsOf(durations), what, client(durations));
-  const { peakRssMb, waitingCores } = await readMeter();
-  const rates = caseNames.map((of) => `${of} ${speeds[of].recordsPerSecond}/s`).join(', ');
-  say(
-    `${what}, ${name}: ${rates}; p50 of one ${speeds.one.p50Ms} ms, ${peakRssMb} MB, waiting systems ${waitingCores} cores`,
-  );
-  return { ...speeds, peakRssMb };
-}
-
-function warmUpText({ seconds, isLevel }: WarmUp): string {
-  return `warmed up for ${seconds} s, ${isLevel ? 'until its rates were level' : 'and not level at that limit'}`;
-}
-
-function resultsSoFar(): Results {
-  const resultOf = (name: SystemName): SystemResult | null =>
-    measured.has(name) ? summaryOf(measured.get(name)!) : null;
-  return Object.fromEntries(systemNames.map((name) => [name, resultOf(name)])) as Results;
-}
-
-function printTables(): void {
-  const results = resultsSoFar();
-  for (const name of measured.keys()) {
+function printTables(schedule: Schedule<SystemName, Turn>): void {
+  const results = resultsOf(schedule);
+  for (const name of systemNames.filter((each) => results[each] !== null)) {
     const { title, settings, sync } = systems[name];
     const { peakRssMb, ...speeds } = results[name]!;
     const memory = `at most ${peakRssMb} MB of memory per node`;
-    console.log([`\n${title}`, settings, sync, warmUpText(warmUps[name]!), memory].join('\n  '));
+    console.log([`\n${title}`, settings, sync, warmUpText(schedule.slicesOf(name)[0]!.warmUp), memory].join('\n  '));
     console.table(speeds);
   }
   console.log('\nCommitlog, divided by others:', ratiosOf(results));

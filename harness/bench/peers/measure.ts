@@ -1,6 +1,8 @@
 import { keepInFlight } from '../../../scripts/kit/load.js';
 import { Latencies } from '../../../scripts/kit/statistics.js';
-import type { Durations, Measure, Speed, Speeds } from './system.js';
+import { within } from '../../cluster/waiting.js';
+import { answerMsMax, type Client } from '../comparison/system.js';
+import { caseNames, type Speed, type Turn } from './system.js';
 
 /** What the cases need of a system's client library. */
 export interface PeerClient {
@@ -21,16 +23,18 @@ export interface PeerClient {
 /** One read has at most this number of records. */
 const readRecordsMax = 200_000;
 
-export function measureOf(client: PeerClient): Measure {
-  return (durations) => measureClient(client, durations);
+export function measureOf(client: PeerClient): Client<Turn> {
+  return {
+    load: (leadIn, ms) => within(ms + answerMsMax, 'a turn', takeTurn(client, Number(leadIn), ms / caseNames.length)),
+  };
 }
 
-async function measureClient(client: PeerClient, durations: Durations): Promise<Speeds> {
+async function takeTurn(client: PeerClient, leadInMs: number, measuredMs: number): Promise<Turn> {
   let records = 0;
   const measure = async (act: () => Promise<unknown>, recordsPerAct: number, inFlight: number): Promise<Speed> => {
-    await keepInFlight({ inFlight, ms: durations.leadInMs }, act, new Latencies());
+    await keepInFlight({ inFlight, ms: leadInMs }, act, new Latencies());
     const latencies = new Latencies();
-    const { calls, perSecond } = await keepInFlight({ inFlight, ms: durations.measuredMs }, act, latencies);
+    const { calls, perSecond } = await keepInFlight({ inFlight, ms: measuredMs }, act, latencies);
     records += calls * recordsPerAct;
     return { recordsPerSecond: Math.round(perSecond * recordsPerAct), ...latencies.summary() };
   };
@@ -44,5 +48,7 @@ async function measureClient(client: PeerClient, durations: Durations): Promise<
   const toRead = Math.min(records, readRecordsMax);
   const read = await measure(() => client.read(toRead), toRead, 1);
   await client.clear?.();
-  return { ...appends, read: { ...read, p50Ms: null, p99Ms: null } };
+  const speeds = { ...appends, read: { ...read, p50Ms: null, p99Ms: null } };
+  const product = caseNames.reduce((total, name) => total * speeds[name].recordsPerSecond, 1);
+  return { ...speeds, recordsPerSecond: product ** (1 / caseNames.length) };
 }

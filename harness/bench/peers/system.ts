@@ -1,4 +1,4 @@
-import type { System } from '../comparison/system.js';
+import type { Client, System, Throughput } from '../comparison/system.js';
 
 export const systemNames = ['commitlog', 'etcd', 'natsSync', 'nats', 'kafka'] as const;
 export type SystemName = (typeof systemNames)[number];
@@ -16,33 +16,19 @@ export interface Speed {
 
 export type Speeds = Readonly<Record<CaseName, Speed>>;
 
-/** How long each case runs, before and while it is measured. */
-export interface Durations {
-  readonly leadInMs: number;
-  readonly measuredMs: number;
-}
-
-/** The time after which a {@link Measure} has failed. */
-export function limitMsOf({ leadInMs, measuredMs }: Durations): number {
-  return 90_000 + caseNames.length * (leadInMs + measuredMs);
-}
-
-/** Runs each case once. */
-export type Measure = (durations: Durations) => Promise<Speeds>;
-
-export interface WarmUpLimits {
-  readonly minMs: number;
-  readonly maxMs: number;
-}
+/**
+ * The figures of one load, which runs all cases in a row, because `read` reads the records of the
+ * others. Its argument is the lead-in of each case in ms, and the cases share its time. Its rate is
+ * the geometric mean of theirs, so that each case counts equally in the warm-up.
+ */
+export type Turn = Speeds & Throughput;
 
 /** A system that the benchmark compares. */
-export interface Peer extends System<Measure> {
+export interface Peer extends System<Client<Turn>> {
   /** With the version. */
   readonly title: string;
   /** Settings that differ from the defaults, for people. */
   readonly settings: string;
   /** When an acknowledged record is on disk, for people. */
   readonly sync: string;
-  /** For a system that needs longer than the others. */
-  readonly warmUp?: WarmUpLimits;
 }

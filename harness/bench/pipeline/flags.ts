@@ -1,39 +1,19 @@
 import { anyText, type FlagValues, integer, parsed, someOf } from '../../../scripts/kit/flags.js';
 import { integerFlag } from '../../../scripts/kit/integer-flag.mjs';
-
-const systemNames = [
-  'commitlog',
-  'commitlogByWrite',
-  'commitlogByKafka',
-  'baseline',
-  'kafka',
-  'ownGroups',
-  'ownGroupsByKafka',
-  'baselineByKafka',
-  'baselineOwnGroups',
-  'baselineOwnGroupsByKafka',
-] as const;
-export type SystemName = (typeof systemNames)[number];
+import { type SystemName, systemNames } from './systems.js';
 
 /** Records per second. 0 is as fast as the group follows, and `lone` is one append at a time. */
 export type Rate = number | 'lone';
 
-/** Cases with the same setup run on the same log. */
-export interface Setup {
+export interface ChosenCase {
   readonly partitions: number;
   /** Clients that each await one record at a time. Default: one client with many in flight. */
   readonly clients?: number;
-}
-
-export interface Case extends Setup {
   /** With `clients`, it is 0 or `lone`. */
   readonly rate: Rate;
   /** The case measures the first seconds of new clients on a new cluster. */
   readonly isCold?: boolean;
 }
-
-/** The measured time of a cold case. */
-export const coldMs = 10_000;
 
 const defaultCases = '12x64,12x64@lone,1,1@lone,12,12@1000,100,100@1000';
 
@@ -67,11 +47,7 @@ export function chosenSystems({ systems, baseline }: Flags): readonly SystemName
   throw new Error('the systems "baseline…" and --baseline CHECKOUT need each other');
 }
 
-export function measuredMsOf({ seconds, fixedRateSeconds = seconds }: Flags, rate: Rate): number {
-  return 1000 * (rate === 0 ? seconds : fixedRateSeconds);
-}
-
-function parseCase(text: string): Case {
+function parseCase(text: string): ChosenCase {
   const [setup, rate] = text.split(/@(.*)/);
   const [partitionsText, clientsText] = setup!.split(/x(.*)/);
   const partitions = integerFlag('the partitions in --cases', partitionsText, 1, 1024)!;

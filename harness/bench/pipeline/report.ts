@@ -1,7 +1,5 @@
 import { median, rounded } from '../../../scripts/kit/statistics.js';
-import type { Usage } from '../comparison/meter.js';
-import { type Case, coldMs } from './flags.js';
-import type { WarmUp } from './warm-up.js';
+import type { Slice as AnySlice } from '../comparison/running-system.js';
 
 /**
  * What a driver measures. Latency is from the time when an append was due to the handler. In a case
@@ -19,14 +17,7 @@ export interface Delivery {
   readonly longestAppendMs?: number;
 }
 
-/** One measurement of one system. */
-export interface Slice extends Delivery, Usage {
-  /** Processor time of the three nodes together, and of the process that appends and reads. */
-  readonly cpuUsPerRecord: { readonly nodes: number; readonly client: number };
-  /** Partitions that began to leave their carriers in the measured time. */
-  readonly movedPartitions: number;
-  readonly warmUp: WarmUp;
-}
+export type Slice = AnySlice<Delivery>;
 
 /** Adjacent slices of two systems. */
 export type SlicePair = readonly [own: Slice, reference: Slice];
@@ -99,18 +90,6 @@ export function rowOf(summary: Summary | null): object {
   if (summary === null) return {};
   const { cpuUsPerRecord, warmUp, minutes: _, ...figures } = summary;
   return { ...figures, nodesUs: cpuUsPerRecord.nodes, clientUs: cpuUsPerRecord.client, isLevel: warmUp.isLevel };
-}
-
-export function warmUpText({ seconds, isLevel, recordsPerSecond }: WarmUp): string {
-  return `${isLevel ? 'level' : 'NOT level'} at ${recordsPerSecond}/s after a warm-up of ${seconds} s`;
-}
-
-export function caseText({ partitions, clients, rate, isCold }: Case): string {
-  const log = `${partitions} ${partitions === 1 ? 'partition' : 'partitions'}`;
-  if (isCold) return `${log} in the first ${coldMs / 1000} s of ${clients} new clients on a new cluster`;
-  if (clients !== undefined) return `${log} with ${rate === 'lone' ? 'one of ' : ''}${clients} clients`;
-  if (rate === 'lone') return `${log} with one append at a time`;
-  return `${log} at ${rate === 0 ? 'full speed' : `${rate}/s`}`;
 }
 
 export function sliceText(slice: Slice): string {

@@ -1,10 +1,10 @@
 /**
- * The client of `pnpm bench pipeline` for Commitlog; KafkaPipeline.java does the same for Kafka.
+ * The client of `pnpm bench pipeline` for Commitlog; PipelineLoad.java does the same in Java.
  * Its arguments are the URL of an SDK, the settings of `connect` as JSON, and `append` or `write`:
  * the method for all but lone records. Commands:
  *
- * - `open NAME PARTITIONS CLIENTS` creates a log, and answers when a group has read a record of
- *   each key. If CLIENTS is not 0, the load is that of {@link Clients}.
+ * - `open PARTITIONS CLIENTS` creates a log, and answers when a group has read a record of each
+ *   key. If CLIENTS is not 0, the load is that of {@link Clients}.
  * - `load RATE MS` appends for that time, and answers with its figures. The next `load` continues
  *   without a pause. A rate of 0 is full speed, and `lone` awaits each acknowledgement.
  * - `drain` answers when every record is acknowledged and has arrived.
@@ -189,11 +189,12 @@ function answer(fields: object): void {
 }
 
 let pipeline: Pipeline | Clients;
+let logsCreated = 0;
 
 async function execute([command, ...args]: readonly string[]): Promise<object> {
   if (command === 'load') return await pipeline.load(args[0] === 'lone' ? 'lone' : Number(args[0]), Number(args[1]));
   if (command === 'open') {
-    const [log, clients] = [new ConsumedLog(args[0]!, Number(args[1])), Number(args[2])];
+    const [log, clients] = [new ConsumedLog(`pipeline-${++logsCreated}`, Number(args[0])), Number(args[1])];
     pipeline = clients === 0 ? new Pipeline(log) : new Clients(log, clients, connect);
     await pipeline.open();
   } else if (command === 'drain') {

@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import type { Commitlog, Consumer } from '@commitlog/client';
+import { value as plainValue } from '../records.js';
 import { Arrivals, keyCount } from './arrivals.js';
-import { valueBytes } from './warm-up.js';
 
-const noise = randomBytes(valueBytes);
+const noise = randomBytes(plainValue.length);
 
 /** A value starts with the time at which its record was due, and the record's number. */
 export function valueFor(number: number, dueMs: number): Buffer {

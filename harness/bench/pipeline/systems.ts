@@ -2,45 +2,35 @@ import { resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { sdkSettingsOf } from '../../cluster/sdk.js';
 import { Driver } from '../comparison/driver.js';
-import { byJavaClient, commitlogServers, kafkaServers, type Servers } from '../comparison/servers.js';
-import type { System } from '../comparison/system.js';
-import type { SystemName } from './flags.js';
+import { byJavaClient, commitlogServers, kafkaServers, root, type Servers } from '../comparison/servers.js';
+import { type Client, clientIn, type System } from '../comparison/system.js';
+import type { Delivery } from './report.js';
 
-/** Servers, and a driver with the commands of sdk-driver.ts. */
-export interface PipelineSystem extends System<Driver> {
-  /** A JVM gains speed in steps, so its rate can look level long before it is. */
-  readonly firstWarmUpMsMin: number;
-}
+type PipelineSystem = System<Client<Delivery>>;
 
-const pathOf = (relative: string): string => fileURLToPath(new URL(relative, import.meta.url));
-const root = pathOf('../../..');
+const sdkDriver = fileURLToPath(new URL('sdk-driver.ts', import.meta.url));
 /** Each partition has its own Raft group from the start. */
 const ownGroups = ['--small-log-max-bytes', '0'];
 
-/** @param baseline another checkout of Commitlog */
+/** Each row gets the checkout of `--baseline`. */
+const table = {
+  commitlog: () => bySdk(root),
+  commitlogByWrite: () => bySdk(root, [], 'write'),
+  commitlogByKafka: () => byKafka(commitlogServers(root)),
+  ownGroups: () => bySdk(root, ownGroups),
+  ownGroupsByKafka: () => byKafka(commitlogServers(root, ownGroups)),
+  baseline: (checkout) => bySdk(checkout),
+  baselineByKafka: (checkout) => byKafka(commitlogServers(checkout)),
+  baselineOwnGroups: (checkout) => bySdk(checkout, ownGroups),
+  baselineOwnGroupsByKafka: (checkout) => byKafka(commitlogServers(checkout, ownGroups)),
+  kafka: () => byKafka(kafkaServers()),
+} satisfies Record<string, (checkout: string) => PipelineSystem>;
+
+export type SystemName = keyof typeof table;
+export const systemNames = Object.keys(table) as SystemName[];
+
 export function systemOf(name: SystemName, baseline: string | undefined): PipelineSystem {
-  switch (name) {
-    case 'commitlog':
-      return bySdk(root);
-    case 'commitlogByWrite':
-      return bySdk(root, [], 'write');
-    case 'commitlogByKafka':
-      return byKafka(commitlogServers(root));
-    case 'baseline':
-      return bySdk(baseline!);
-    case 'ownGroups':
-      return bySdk(root, ownGroups);
-    case 'ownGroupsByKafka':
-      return byKafka(commitlogServers(root, ownGroups));
-    case 'baselineByKafka':
-      return byKafka(commitlogServers(baseline!));
-    case 'baselineOwnGroups':
-      return bySdk(baseline!, ownGroups);
-    case 'baselineOwnGroupsByKafka':
-      return byKafka(commitlogServers(baseline!, ownGroups));
-    case 'kafka':
-      return { ...byKafka(kafkaServers), firstWarmUpMsMin: 300_000 };
-  }
+  return table[name](baseline!);
 }
 
 /** The nodes and the SDK of a checkout's build. */
@@ -49,16 +39,15 @@ function bySdk(checkout: string, flags: readonly string[] = [], method: 'append'
   const sdk = pathToFileURL(resolve(checkout, 'dist/lib/index.js')).href;
   return {
     ...servers,
-    firstWarmUpMsMin: 0,
     async start(cluster) {
       await servers.start(cluster);
       const settings = { ...sdkSettingsOf(cluster), deadlineMs: 180_000 };
-      const command = [process.execPath, ...process.execArgv, pathOf('sdk-driver.ts'), sdk, JSON.stringify(settings)];
-      return new Driver([...command, method], cluster.stopped);
+      const command = [process.execPath, ...process.execArgv, sdkDriver, sdk, JSON.stringify(settings), method];
+      return clientIn(new Driver(command, cluster.stopped));
     },
   };
 }
 
 function byKafka(servers: Servers): PipelineSystem {
-  return { ...byJavaClient(servers, pathOf('KafkaPipeline.java')), firstWarmUpMsMin: 60_000 };
+  return byJavaClient(servers, 'pipeline');
 }

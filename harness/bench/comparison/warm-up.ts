@@ -33,7 +33,6 @@ export interface WarmUp {
 }
 
 export const passMs = 5000;
-export const valueBytes = 256;
 /** The rate is level if that of these last passes is close to that of as many before them. */
 const comparedPasses = 3;
 const changeMax = 0.05;
@@ -56,6 +55,10 @@ export async function warmUp(plan: WarmUpPlan, systems: readonly WarmingSystem[]
   }
   await last?.system.rest();
   return all.map(({ result }) => result);
+}
+
+export function warmUpText({ seconds, isLevel, recordsPerSecond }: WarmUp): string {
+  return `${isLevel ? 'level' : 'NOT level'} at ${recordsPerSecond} records/s after a warm-up of ${seconds} s`;
 }
 
 /** The passes of one system. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type Pass, warmUp } from '../../../bench/pipeline/warm-up.js';
+import { type Pass, warmUp } from '../../../bench/comparison/warm-up.js';
 
 const plan = { maxMs: 120_000, measuredMs: 60_000 };
 

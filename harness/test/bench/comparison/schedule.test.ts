@@ -1,9 +1,11 @@
 import { expect, it } from 'vitest';
 import { parseFlags } from '../../../../scripts/kit/flags.js';
-import { Turns } from '../../../bench/comparison/turns.js';
-import { flagTable, type Setup, type SystemName } from '../../../bench/pipeline/flags.js';
+import type { Case, Setup } from '../../../bench/comparison/plan.js';
+import { Schedule } from '../../../bench/comparison/schedule.js';
+import { flagTable } from '../../../bench/pipeline/flags.js';
+import { planOf } from '../../../bench/pipeline/plan.js';
 import { ratiosOf, type Slice } from '../../../bench/pipeline/report.js';
-import { Schedule } from '../../../bench/pipeline/schedule.js';
+import type { SystemName } from '../../../bench/pipeline/systems.js';
 
 const slice: Slice = {
   recordsPerSecond: 1,
@@ -34,30 +36,28 @@ async function compare(args: string, fatal?: string) {
       return result;
     };
     return {
-      openLog: ({ partitions, clients }: Setup) =>
-        load(`${name} ${partitions}${clients === undefined ? '' : `x${clients}`}`, undefined),
+      openLog: ({ open }: Setup) => load(`${name} ${open.replace(' 0', '').replace(' ', 'x')}`, undefined),
       warmUp: slice.warmUp,
       warmUpMsMin: 0,
       pass: async () => ({ recordsPerSecond: 1, groups: 0, diskLastsMs: Infinity }),
-      measureCold: () => load(`${name} cold`, slice),
-      measure: (rate: unknown, ms: number) => load(`${name}@${rate} ${ms}`, slice),
+      measure: ({ load: rate, sliceMs, isCold }: Case) =>
+        load(isCold ? `${name} cold` : `${name}@${rate} ${sliceMs}`, slice),
       rest: async () => void busy.delete(name),
       deleteLog: async () => void steps.push('delete'),
       stop: async () => void steps.push(`stop ${name}`),
     };
   };
-  const turns = new Turns(start, () => undefined);
-  const schedule = new Schedule(flags, turns);
-  await schedule.run(systems, 'kafka');
-  const pairs = flags.cases.map((load) => schedule.pairsOf('commitlog', 'kafka', load).length);
-  return { steps: steps.join(', '), pairs, failures: turns.failures };
+  const schedule = new Schedule(planOf(flags, systems), { start, sliceText: () => '', say: () => undefined });
+  await schedule.run();
+  const pairs = flags.cases.map((_, at) => schedule.pairsOf('commitlog', 'kafka', at).length);
+  return { steps: steps.join(', '), pairs, failures: schedule.failures };
 }
 
 it('warms up both systems, and then alternates them in slices', async () => {
   const { steps } = await compare('--cases 12,12@lone --seconds 8 --fixed-rate-seconds 3');
   expect(steps).toBe(
     'kafka 12, commitlog 12, commitlog@0 4000, kafka@0 4000, kafka@0 4000, commitlog@0 4000, ' +
-      'commitlog@lone 3000, kafka@lone 3000, delete, delete, stop commitlog',
+      'commitlog@lone 3000, kafka@lone 3000, delete, delete, stop commitlog, stop kafka',
   );
 });
 
@@ -82,15 +82,14 @@ it('gives many clients a log of their own, on which one of them also runs alone'
 
 it('starts each system again for each round of a cold case, in alternating order', async () => {
   const { steps, pairs } = await compare('--cases 12x64@cold --rounds 2');
-  expect(steps).toBe(
-    'commitlog cold, stop commitlog, kafka cold, stop kafka, kafka cold, stop kafka, commitlog cold, stop commitlog',
-  );
+  const [ours, theirs] = ['commitlog', 'kafka'].map((name) => `${name} 12x64, ${name} cold, stop ${name}`);
+  expect(steps).toBe([ours, theirs, theirs, ours].join(', '));
   expect(pairs).toEqual([2]);
 });
 
 it('stops a reference that is warm from an earlier pair before a cold case', async () => {
   const { steps } = await compare('--systems commitlog,ownGroups,kafka --cases 1,1x2@cold --seconds 4');
-  expect(steps).toContain('stop commitlog, stop kafka, ownGroups cold');
+  expect(steps).toContain('stop commitlog, stop kafka, ownGroups 1x2, ownGroups cold');
 });
 
 it('rejects a fixed rate for many clients', () => {

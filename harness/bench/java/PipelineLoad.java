@@ -1,45 +1,34 @@
-import com.fasterxml.jackson.databind.node.TextNode;
-import harness.Topics;
-import java.io.FileInputStream;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.Properties;
+import java.util.Map;
 import java.util.Random;
-import java.util.Scanner;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import org.HdrHistogram.Histogram;
-import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.Callback;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/**
- * The commands of sdk-driver.ts, with the default settings of Kafka's Java client.
- *
- * <pre>java -cp 'JARS/*:CLASSES' KafkaPipeline.java CLIENT.properties</pre>
- */
-final class KafkaPipeline {
+/** The load of pipeline/sdk-driver.ts, with the default settings of Kafka's Java client. */
+final class PipelineLoad implements KafkaDriver.Load {
   private static final int KEY_COUNT = 10_007;
   private static final int IN_FLIGHT_MAX = 20_000;
   private static final int BURST_MAX = 2000;
   private static final long LONE = -1;
   private static final long DRAIN_NS_MAX = 100_000_000_000L;
   private static final byte[] NOISE = new byte[256];
-  private static final Properties SETTINGS = new Properties();
 
   private record Window(long untilNs, int sampleEvery, AtomicLong records, Histogram latenciesUs) {}
 
   /** At a fixed rate, record number {@code first} was due at {@code startNs}. */
   private record Pace(long rate, long startNs, long first) {}
 
+  private final KafkaDriver driver;
   private final String topic;
   private final List<KafkaProducer<byte[], byte[]>> producers = new ArrayList<>();
   /** Whether each producer awaits one record at a time, as in sdk-clients.ts. */
@@ -66,50 +55,19 @@ final class KafkaPipeline {
         else failure = error;
       };
 
-  public static void main(String[] args) throws Exception {
-    try (var file = new FileInputStream(args[0])) {
-      SETTINGS.load(file);
-    }
+  PipelineLoad(KafkaDriver driver, int partitions, int clients) throws Exception {
+    this.driver = driver;
     new Random().nextBytes(NOISE);
-    var admin = Admin.create(SETTINGS);
-    KafkaPipeline pipeline = null;
-    for (var input = new Scanner(System.in); input.hasNext(); ) {
-      var answer = "{}";
-      try {
-        switch (input.next()) {
-          case "open" -> pipeline = new KafkaPipeline(admin, input.next(), input.nextInt(), input.nextInt());
-          case "load" -> answer = pipeline.load(rateOf(input.next()), input.nextLong());
-          case "drain" -> pipeline.drain();
-          default -> pipeline.close(admin);
-        }
-      } catch (Exception error) {
-        answer = "{\"error\":" + new TextNode(error.toString()) + "}";
-      }
-      System.out.println(answer);
-    }
-    System.exit(0);
-  }
-
-  private static long rateOf(String text) {
-    return text.equals("lone") ? LONE : Long.parseLong(text);
-  }
-
-  private KafkaPipeline(Admin admin, String topic, int partitions, int clients) throws Exception {
-    this.topic = topic;
     hasClients = clients > 0;
     nextOfClient = LongStream.range(0, clients).toArray();
-    Topics.create(admin, topic, partitions);
-    var producerSettings = (Properties) SETTINGS.clone();
-    // A client that awaits each record would wait for the default of 5 ms in vain.
-    if (hasClients) producerSettings.put("linger.ms", "0");
+    topic = driver.createTopic(partitions);
     while (producers.size() < Math.max(1, clients)) {
-      var producer = new KafkaProducer<>(producerSettings, new ByteArraySerializer(), new ByteArraySerializer());
+      // A client that awaits each record would wait for the default of 5 ms in vain.
+      var producer = driver.producer(hasClients ? Map.of("linger.ms", 0) : Map.of());
       producer.partitionsFor(topic);
       producers.add(producer);
     }
-    var settings = (Properties) SETTINGS.clone();
-    settings.put("group.id", topic);
-    consumer = new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+    consumer = driver.consumer(Map.of("group.id", topic));
     consumer.subscribe(List.of(topic));
     while (consumer.assignment().size() < partitions) consumer.poll(Duration.ofMillis(100));
     for (var partition : consumer.assignment()) consumer.position(partition);
@@ -119,7 +77,8 @@ final class KafkaPipeline {
     while (arrived < sent) pause(50);
   }
 
-  private String load(long rate, long measuredMs) throws Exception {
+  public ObjectNode run(String load, long measuredMs) throws Exception {
+    long rate = load.equals("lone") ? LONE : Long.parseLong(load);
     if (hasClients) return loadByClients(rate == LONE ? 1 : producers.size(), measuredMs);
     long startNs = System.nanoTime();
     if (rate != pace.rate) pace = new Pace(rate, startNs, sent);
@@ -137,7 +96,7 @@ final class KafkaPipeline {
     return figures(measuredMs);
   }
 
-  private String loadByClients(int clients, long measuredMs) throws Exception {
+  private ObjectNode loadByClients(int clients, long measuredMs) throws Exception {
     window = new Window(System.nanoTime() + measuredMs * 1_000_000, 1, new AtomicLong(), new Histogram(3));
     while (loops.size() < clients) {
       int client = loops.size();
@@ -175,17 +134,12 @@ final class KafkaPipeline {
     window.latenciesUs.recordValue((nowNs - sentNs) / 1000);
   }
 
-  private synchronized String figures(long measuredMs) {
-    return String.format(
-        Locale.ROOT,
-        "{\"recordsPerSecond\":%d,\"p50Ms\":%.2f,\"p99Ms\":%.2f,\"repeated\":%d}",
-        Math.round(window.records.get() * 1000.0 / measuredMs),
-        window.latenciesUs.getValueAtPercentile(50) / 1000.0,
-        window.latenciesUs.getValueAtPercentile(99) / 1000.0,
-        repeated.getAndSet(0));
+  private synchronized ObjectNode figures(long measuredMs) {
+    var speed = KafkaDriver.speed(window.records.get(), measuredMs * 1_000_000, window.latenciesUs);
+    return speed.put("repeated", repeated.getAndSet(0));
   }
 
-  private void drain() throws Exception {
+  public void drain() throws Exception {
     isDraining = true;
     for (var loop : loops) loop.join();
     loops.clear();
@@ -202,12 +156,12 @@ final class KafkaPipeline {
     }
   }
 
-  private void close(Admin admin) throws Exception {
+  public void close() throws Exception {
     isClosing = true;
     reader.join();
     consumer.close();
     for (var producer : producers) producer.close();
-    admin.deleteTopics(List.of(topic)).all().get();
+    driver.deleteTopic(topic);
   }
 
   private void appendDue() {
