@@ -11,6 +11,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { logV1 } from '@commitlog/api';
 import { type Commitlog, connect } from '@commitlog/client';
 import { integer, readFlags } from '../../../scripts/kit/flags.js';
 import { keepInFlight, rateSince } from '../../../scripts/kit/load.js';
@@ -20,8 +21,9 @@ import { exitOnInterrupt } from '../../cluster/interrupt.js';
 import { ProcessCluster, withoutElections } from '../../cluster/process-cluster.js';
 import { rssBytesOf } from '../../cluster/process-use.js';
 import { sdkSettingsOf } from '../../cluster/sdk.js';
+import { appendRaw } from '../raw-producer.js';
 import { fill, value } from '../records.js';
-import { RawLoops } from './raw-loops.js';
+import { RawReader } from './raw-reader.js';
 
 const megabyte = 1_000_000;
 const flags = readFlags('pnpm bench client', {
@@ -36,16 +38,17 @@ const cluster = await ProcessCluster.launch({ flags: withoutElections });
 await cluster.untilAllVote();
 const settings = sdkSettingsOf(cluster);
 const log = await connect(settings);
-const raw = new RawLoops(cluster, await cluster.leader());
+const leader = await cluster.leader();
+const raw = new RawReader(cluster, leader);
 say('warming up');
 await singles(log, 2000);
 await oneAtATime(log, 500);
 
 const [bare, sdk, rawP50, sdkP50] = [[], [], [], []] as [number[], number[], number[], number[]];
 for (let round = 0; round < flags.rounds; round += 1) {
-  bare.push(await raw.batchesOf(500, 2, flags.seconds * 1000));
+  bare.push((await bareAppends(500, 2, flags.seconds * 1000)).recordsPerSecond);
   sdk.push(await singles(log, flags.seconds * 1000));
-  rawP50.push(await bareP50(raw, flags.seconds * 500));
+  rawP50.push((await bareAppends(1, 1, flags.seconds * 500)).latencies.summary(3).p50Ms);
   sdkP50.push(await oneAtATime(log, flags.seconds * 500));
   say(
     `round ${round + 1}: singles ${sdk.at(-1)}/s, bare batches of 500 ${bare.at(-1)}/s; one at a time ${sdkP50.at(-1)} ms, bare ${rawP50.at(-1)} ms`,
@@ -86,21 +89,13 @@ async function singles(log: Commitlog, ms: number): Promise<number> {
 }
 
 async function oneAtATime(log: Commitlog, ms: number): Promise<number> {
-  return await p50Of(ms, () => log.append(value));
-}
-
-/** Uses a stream of its own, because a server ends idle streams. */
-async function bareP50(raw: RawLoops, ms: number): Promise<number> {
-  const singles = await raw.singles();
-  const p50 = await p50Of(ms, singles.act);
-  singles.end();
-  return p50;
-}
-
-async function p50Of(ms: number, act: () => Promise<unknown>): Promise<number> {
   const latencies = new Latencies();
-  await keepInFlight({ inFlight: 1, ms }, act, latencies);
+  await keepInFlight({ inFlight: 1, ms }, () => log.append(value), latencies);
   return latencies.summary(3).p50Ms;
+}
+
+function bareAppends(recordsPerBatch: number, inFlight: number, ms: number): ReturnType<typeof appendRaw> {
+  return appendRaw(cluster.client(leader, logV1.LogDefinition), { recordsPerBatch, inFlight, ms });
 }
 
 async function readRecords(log: Commitlog, count: number): Promise<number> {
