@@ -4,8 +4,10 @@
  *     pnpm bench compaction [--records N]… [--json]
  *
  * Each `--records` is one case, with a tenth as many keys. The default is 1 and 10 million. With
- * --json the last line of standard output is `{ "cases": [Case…] }`. The benchmark fails unless a
- * table then has every key with its last value.
+ * --json the last line of standard output is `{ "cases": [{ "records", "keys", "seconds",
+ * "bytesBefore", "bytesAfter", "liveBytes", "peakRssMb", "tableLoadMs", "appendP99Ratio",
+ * "appendP99Ms": { "during", "without" } }…] }`. The benchmark fails unless a table then has every
+ * key with its last value.
  */
 
 import { randomBytes } from 'node:crypto';

@@ -4,8 +4,9 @@
  *
  *     pnpm bench slow-follower [--minutes N] [--json]
  *
- * The default is an hour. With --json the last line of standard output is a {@link Result}. The
- * exit status is 0 only if memory stays level and the replicas are identical.
+ * The default is an hour. With --json the last line of standard output is `{ "minutes",
+ * "mbPerSecond", "lagMbMax", "rssMb": { "firstHalf", "secondHalf" }, "identical" }`.
+ * The exit status is 0 only if memory stays level and the replicas are identical.
  */
 
 import { createHash } from 'node:crypto';

@@ -1,6 +1,7 @@
 /** `pnpm bench` lists the benchmarks of all packages, and `pnpm bench NAME [FLAGS]` runs one. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { root } from '../workspace.mjs';
@@ -12,7 +13,23 @@ function usage() {
     ([name, { measures, minutes }]) =>
       `  ${name.padEnd(width)}  ${measures}${minutes === undefined ? '' : ` (${minutes} min)`}`,
   );
-  return ['usage: pnpm bench NAME [FLAGS]', '', ...rows].join('\n');
+  return [
+    'usage: pnpm bench NAME [FLAGS]',
+    '',
+    ...rows,
+    '',
+    '`pnpm bench NAME --help` has its flags and its JSON.',
+  ].join('\n');
+}
+
+/**
+ * A benchmark's help is the first comment of its main file, so it needs no build.
+ *
+ * @param {string} main
+ */
+function helpOf(main) {
+  const source = readFileSync(join(root, main), 'utf8');
+  return source.slice(source.indexOf('/**\n') + 4, source.indexOf('\n */')).replace(/^ \* ?/gm, '');
 }
 
 /**
@@ -38,9 +55,12 @@ async function run({ main, builds = [], nodeFlags = fromSources }, flags) {
 
 const [name = '--help', ...flags] = process.argv.slice(2);
 const benchmark = Object.hasOwn(benchmarks, name) ? benchmarks[name] : undefined;
-if (benchmark !== undefined) {
+const isHelp = (/** @type {string} */ argument) => argument === '--help' || argument === '-h';
+if (benchmark !== undefined && flags.some(isHelp)) {
+  console.log(helpOf(benchmark.main));
+} else if (benchmark !== undefined) {
   process.exitCode = await run(benchmark, flags);
-} else if (name === '--help' || name === '-h') {
+} else if (isHelp(name)) {
   console.log(usage());
 } else {
   console.error(`expected the name of a benchmark, found ${JSON.stringify(name)}\n${usage()}`);

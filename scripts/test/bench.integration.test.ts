@@ -22,6 +22,14 @@ it('refuses an unknown name, and lists the known ones', () => {
   expect(status).toBe(2);
 });
 
+it.each(Object.keys(benchmarks))('%s has a help with its command and its JSON', (name) => {
+  const { status, stdout } = bench(name, '--help');
+  expect(stdout).toContain(`pnpm bench ${name} [`);
+  expect(stdout).toContain('--json');
+  expect(stdout).not.toMatch(/\{@link|\*\/|^import /m);
+  expect(status).toBe(0);
+});
+
 it('builds first, passes the flags on, and exits with the status of the benchmark', () => {
   const tree = plantTree();
   onTestFinished(() => tree.remove());

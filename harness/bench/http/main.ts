@@ -8,8 +8,9 @@
  * addresses of its nodes, each with the path below which it creates streams, such as
  * `http://127.0.0.1:4437/bench/`.
  *
- * With --json the last line of standard output is `{ "commitlog", "reference", "ursula" }`; see
- * {@link HttpResult}. A server that was not measured is `null`.
+ * With --json the last line of standard output is `{ "commitlog", "reference", "ursula" }`. Each
+ * server has `{ "createsPerSecond", "one", "firstAppend", "firstAppends64", "streams64", "sse",
+ * "readMbPerSecond" }`, or is `null` if it was not measured.
  */
 
 import { fileURLToPath } from 'node:url';

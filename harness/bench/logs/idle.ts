@@ -4,7 +4,8 @@
  *
  *     pnpm bench idle-logs [--logs N] [--nodes N] [--json]
  *
- * With --json the last line of standard output has the {@link Step}s by name.
+ * With --json the last line of standard output has the steps by name, each as `{ "seconds",
+ * "cpuSeconds", "peakMb", "liveMb" }`.
  */
 
 import assert from 'node:assert/strict';

@@ -4,8 +4,10 @@
  *
  *     pnpm bench logs [--logs N] [--seconds N] [--json]
  *
- * The short form is `--logs 100 --seconds 2`. With --json the last line of standard output is a
- * {@link Result}.
+ * The short form is `--logs 100 --seconds 2`. With --json the last line of standard output is
+ * `{ "created", "createMs", "idleCpuPercent", "idleReplicaKb", "idleDescriptorsPerReplica",
+ * "failoverMs": { "p50", "p99" }, "restartMs", "active": [{ "logs", "recordsPerSecond",
+ * "ratioToOne" }…] }`.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,14 +1,24 @@
 /**
  * Compares Commitlog with other systems, each in turn: three nodes and a client on this machine,
- * over mutual TLS, with records of 256 bytes.
+ * over mutual TLS, with records of 256 bytes. The first run builds etcd and NATS, which needs Go,
+ * and downloads Kafka, which needs a JDK.
  *
- *     pnpm bench peers [--systems A,B] [--seconds N] [--rounds N] [--max-warm-up SECONDS] [--json]
+ *     pnpm bench peers [FLAGS]
  *
- * The first run builds etcd and NATS, which needs Go, and downloads Kafka, which needs a JDK.
+ *     --systems A,B          default: commitlog,etcd,natsSync,nats,kafka
+ *     --seconds N            measured time of each case in a turn. Default: 3
+ *     --rounds N             turns of each system. Default: 3
+ *     --max-warm-up SECONDS  default: 50, and 300 for Kafka
+ *     --json                 prints the result as JSON, in the last line of standard output
  *
- * With --json the last line of standard output is `{ "systems": { "commitlog", "etcd", "natsSync",
- * "nats", "kafka" }, "ratios", "warmUps", "failures" }`; see {@link SystemResult}, {@link ratiosOf}
- * and {@link WarmUp}. A system that was not measured is `null`.
+ * The JSON has:
+ *
+ *     systems   for each system `peakRssMb` and the cases `one`, `inFlight64`, `inFlight1000`,
+ *               `most` and `read`, with `recordsPerSecond`, `p50Ms` and `p99Ms` of the median
+ *               round. A system that was not measured is `null`
+ *     ratios    Commitlog's figures divided by those of others, such as `mostToKafka`
+ *     warmUps   for each system its `seconds`, and `isLevel`, which is false if a limit ended it
+ *     failures  what ended the run early
  */
 
 import { integer, readFlags, someOf } from '../../../scripts/kit/flags.js';

@@ -17,22 +17,16 @@ export interface ChosenCase {
 
 const defaultCases = '12x64,12x64@lone,1,1@lone,12,12@1000,100,100@1000';
 
+/** The first comment of main.ts explains them. */
 export const flagTable = {
-  /** The last one is the reference, with which each of the others is compared. */
   systems: someOf(systemNames),
-  /** The checkout whose build runs the systems whose names begin with `baseline`. */
   baseline: anyText('CHECKOUT'),
   cases: parsed('PARTITIONS[xCLIENTS][@RATE],…', (list = defaultCases) => list.split(',').map(parseCase)),
   rounds: integer({ min: 1, max: 100, default: 1 }),
-  /** The longest wait for a level rate, on each new log. */
   warmUp: integer({ min: 0, max: 600, default: 120 }, 'SECONDS'),
-  /** Load before each slice, which is not measured. */
   leadIn: integer({ min: 0, max: 600, default: 1 }, 'SECONDS'),
-  /** Measured time of one system before the other one has its turn. */
   slice: integer({ min: 1, max: 3600, default: 4 }, 'SECONDS'),
-  /** Measured time of each system in each case: the sum of its slices. */
   seconds: integer({ min: 1, max: 3600, default: 28 }),
-  /** Replaces `seconds` in the cases that do not run at full speed. */
   fixedRateSeconds: integer({ min: 1, max: 600, default: undefined }),
 };
 

@@ -2,10 +2,60 @@
  * Appends keyed records to a partitioned log while a group reads them, in Commitlog and in Kafka.
  * docs/benchmarks.md describes the method.
  *
- * With --json the last line of standard output is `{ "cases": [{ "partitions", "rate", "commitlog",
- * "commitlogByKafka", "kafka", "ratios" }], "reference", "failures" }`; see {@link summaryOf} and
- * {@link ratiosOf}. `commitlogByKafka` is Commitlog with Kafka's Java client. A system that was not
- * measured is `null`. A case with many clients also has `clients`, and may have `isCold`.
+ *     pnpm bench pipeline [FLAGS]
+ *
+ *     --cases A,B             see below. Default: 12x64,12x64@lone,1,1@lone,12,12@1000,100,100@1000
+ *     --systems A,B           see below. Each is compared with the last one, the reference.
+ *                             Default: commitlog,commitlogByKafka,kafka, or commitlog,baseline
+ *     --baseline CHECKOUT     another checkout, built with `npm run prepare`
+ *     --rounds N              how often all cases run, each time on new logs. Default: 1
+ *     --warm-up SECONDS       the longest wait for a level rate on each new log. A JVM's first
+ *                             warm-up is longer, unless this is 0. Default: 120
+ *     --seconds N             measured time of each system in each case. Default: 28
+ *     --fixed-rate-seconds N  replaces --seconds in the cases that do not run at full speed
+ *     --slice SECONDS         measured time of a system before the other has its turn. Default: 4
+ *     --lead-in SECONDS       load before each slice, which is not measured. Default: 1
+ *     --json                  prints the result as JSON, in the last line of standard output
+ *
+ * Cases:
+ *
+ *     12                      one client appends to 12 partitions at full speed
+ *     12@1000                 the same at 1,000 records per second
+ *     12@lone                 the same, but it awaits each acknowledgement
+ *     12x64                   64 clients that each await one record at a time
+ *     12x64@lone              only one of these clients appends
+ *     12x64@cold              their first ten seconds on a new cluster
+ *
+ * Systems:
+ *
+ *     commitlog               this checkout, with its SDK
+ *     commitlogByWrite        the same with `producer.write` instead of `append`
+ *     ownGroups               each partition has its own Raft group from the start
+ *     baseline                the nodes and the SDK of --baseline; also baselineOwnGroups
+ *     commitlogByKafka        the nodes with Kafka's Java client; also ownGroupsByKafka,
+ *                             baselineByKafka and baselineOwnGroupsByKafka
+ *     kafka                   Kafka with its Java client
+ *
+ * The JSON has `cases`, the name of the `reference`, and `failures`: the cases that ended early.
+ * Each case has:
+ *
+ *     partitions, clients     as in --cases; also `isCold`, and `rate`, where 0 is full speed
+ *     ratios                  for each system but the reference: `median`, `min` and `max` of its
+ *                             ratios of `recordsPerSecond`, `p50Ms`, `nodesUs` and `clientUs`
+ *
+ * It also has a field for each system: `null` if that was not measured, or else an object with:
+ *
+ *     recordsPerSecond        the median of the slices, like `p50Ms` and `p99Ms`
+ *     serverCores             the cores that the nodes took together
+ *     waitingCores            the cores that the idle system's nodes and client took meanwhile
+ *     cpuUsPerRecord          CPU time in µs: of all `nodes` together, and of the `client`
+ *     peakRssMb               the highest resident memory of a node
+ *     movedPartitions         partitions that began to move to their own Raft groups in a slice
+ *     warmUp                  its `seconds` and last `recordsPerSecond`. `isLevel` is false if a
+ *                             time limit or a nearly full disk ended it
+ *     minutes                 records per second in each whole minute; only with the SDK's `append`
+ *     longestAppendMs         the longest wait for an acknowledgement, including the lead-in; only
+ *                             with the SDK's `append`
  */
 import { readFlags } from '../../../scripts/kit/flags.js';
 import { runComparison } from '../comparison/program.js';

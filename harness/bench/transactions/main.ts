@@ -2,8 +2,15 @@
  * Commits transactions with Kafka's Java client, to Commitlog and to Kafka in turns.
  * docs/benchmarks.md describes the method.
  *
- * With --json the last line of standard output is `{ "commitlog", "kafka", "failures" }`. Each
- * system has `{ "perSecond", "p50Ms", "slices" }`, or is `null` if it was not measured.
+ *     pnpm bench transactions [FLAGS]
+ *
+ *     --producers N      each commits one transaction at a time. Default: 32
+ *     --warm-up SECONDS  load of each system before the first slice. Default: 180
+ *     --slices N         measured turns of each system, of 4 s each. Default: 7
+ *     --json             prints the result as JSON, in the last line of standard output
+ *
+ * The JSON is `{ "commitlog", "kafka", "failures" }`. Each system has `perSecond` and `p50Ms` of
+ * its median slice, and the same for all `slices`. It is `null` if it was not measured.
  */
 import { integer, readFlags } from '../../../scripts/kit/flags.js';
 import { medianBy, rounded } from '../../../scripts/kit/statistics.js';
