@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { delimiter, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { writeJavaSettings } from '../../cluster/kafka-access.js';
+import { type Properties, writeJavaSettings } from '../../cluster/kafka-access.js';
 import type { ProcessCluster } from '../../cluster/process-cluster.js';
 import { runTool } from '../../tools/cache.js';
 import { kafkaClassPath, prepareKafka, startKafka } from '../../tools/kafka.js';
@@ -17,8 +17,8 @@ export type Servers = System<void>;
 export const root: string = fileURLToPath(new URL('../../..', import.meta.url));
 const javaSources = fileURLToPath(new URL('../java', import.meta.url));
 
-export function kafkaServers(): Servers {
-  return { firstWarmUpMsMin: 300_000, prepare: prepareKafka, start: (cluster) => startKafka(cluster) };
+export function kafkaServers(properties: Properties = {}): Servers {
+  return { firstWarmUpMsMin: 300_000, prepare: prepareKafka, start: (cluster) => startKafka(cluster, { properties }) };
 }
 
 /** The nodes of a checkout's build. */

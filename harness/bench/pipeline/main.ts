@@ -35,6 +35,7 @@
  *     commitlogByKafka        the nodes with Kafka's Java client; also ownGroupsByKafka,
  *                             baselineByKafka and baselineOwnGroupsByKafka
  *     kafka                   Kafka with its Java client
+ *     kafkaSync               the same with an fsync of each write (`flush.messages=1`)
  *
  * The JSON has `cases`, the name of the `reference`, and `failures`: the cases that ended early.
  * Each case has:

@@ -24,6 +24,8 @@ const table = {
   baselineOwnGroups: (checkout) => bySdk(checkout, ownGroups),
   baselineOwnGroupsByKafka: (checkout) => byKafka(commitlogServers(checkout, ownGroups)),
   kafka: () => byKafka(kafkaServers()),
+  // The brokers' default for `flush.messages`, so it also covers the offsets of groups.
+  kafkaSync: () => byKafka(kafkaServers({ 'log.flush.interval.messages': 1 })),
 } satisfies Record<string, (checkout: string) => PipelineSystem>;
 
 export type SystemName = keyof typeof table;
