@@ -6,12 +6,21 @@
  *
  * `--no-types` leaves out the declarations, which take most of the time.
  */
+import { execSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { isAbsolute, join, posix, relative, sep } from 'node:path';
-import { build } from 'esbuild';
 import { root, workspacePackages } from '../workspace.mjs';
-import { viewerModule } from './viewers.mjs';
+
+const { build } = await import('esbuild').catch((error) => {
+  if (existsSync(join(root, 'node_modules'))) throw error;
+  // `npm pack` installs nothing in a fresh clone. The setup does, and then runs this script again.
+  // Standard output belongs to npm, which prints the name of the archive there.
+  execSync('npm run -s setup', { cwd: root, stdio: ['ignore', process.stderr, process.stderr] });
+  process.exit();
+});
+// It needs esbuild, too.
+const { viewerModule } = await import('./viewers.mjs');
 
 const { version, engines, peerDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 
