@@ -78,7 +78,7 @@ export const layers = {
   record: ['runtime'],
   // It imports the console only for deprecated aliases.
   timeline: ['console', 'web-page', 'runtime'],
-  console: ['web-page'],
+  console: ['web-page', 'runtime'],
   'web-page': [],
   runtime: [],
   // For tests, benchmarks and simulations only, so it is in no other row.

@@ -681,6 +681,9 @@ importers:
 
   packages/console:
     dependencies:
+      '@commitlog/runtime':
+        specifier: workspace:^
+        version: link:../runtime
       '@commitlog/web-page':
         specifier: workspace:^
         version: link:../web-page

@@ -26,7 +26,10 @@ function bundle(/** @type {string} */ file) {
   const { outputFiles } = buildSync({
     entryPoints: [file],
     // An installation from git has no links between the packages.
-    alias: { '@commitlog/web-page/dom': join(root, 'packages/web-page/src/viewer/dom.ts') },
+    alias: {
+      '@commitlog/runtime/internal': join(root, 'packages/runtime/src/internal.ts'),
+      '@commitlog/web-page/dom': join(root, 'packages/web-page/src/viewer/dom.ts'),
+    },
     bundle: true,
     minify: true,
     format: 'iife',

@@ -37,7 +37,7 @@ async function commandsOf(tree: string): Promise<Commands> {
   const program = await load(join(tree, 'apps/cli/src/program.ts'), (name) =>
     name === 'commander' ? { ...commander, Command: Described } : library(name),
   );
-  await program.run([], { version: '0.0.0', environment: {} });
+  await program.run([], { version: '0.0.0', environment: {}, err: {} });
   if (commands === undefined) throw new Error(`expected the command line of ${tree} to call commander's parseAsync`);
   return commands;
 }

@@ -418,7 +418,7 @@ export class Agent {
       await this.#node!.leave().catch((error: unknown) => {
         logger.error(
           { error },
-          'this node could not leave, and is still a member: keep its data until `commitlog cluster remove` succeeds without a warning',
+          'this node could not leave, and is still a member: keep its data until `commitlog cluster remove NODE` succeeds without a warning',
         );
       });
     } else if (wasServing) await this.#node!.handOver();

@@ -67,7 +67,7 @@ export function endsEarly({ name, nextOffset }: BackedUpLog, end: number): strin
 type UniqueKey = 'id' | 'name' | 'directory';
 const uniqueKeys: readonly UniqueKey[] = ['id', 'name', 'directory'];
 
-const outdatedEntry = 'Run `commitlog backup` again, or remove the outdated entry from BACKUP.json';
+const outdatedEntry = 'Run `commitlog backup BACKUP` again, or remove the outdated entry from BACKUP.json';
 /** What to do if two entries have the same value in one of these fields. */
 const remedies: Record<UniqueKey, string> = {
   id: outdatedEntry,

@@ -1,3 +1,4 @@
+import { shellWord } from '@commitlog/runtime/internal';
 import { type BackedUpLog, type BackupContents, directoriesOf, timeOfKeptName } from './backup-contents.js';
 import { type BackupChange, type BackupPlace, copyNamed, directoriesIn, type OpenBackup } from './backup-place.js';
 import { unusedCopies } from './earlier-copies.js';
@@ -113,7 +114,9 @@ function chosen(
   const found = names.find((name) => [name, place.pathOf(name)].includes(named.replace(/\/$/, '')));
   if (found !== undefined) return found;
   const more =
-    names.length > namedMax ? ', and more that `commitlog log verify --json` or `backup --list --json` lists' : '';
+    names.length > namedMax
+      ? `, and more that \`commitlog log verify ${shellWord(place.name)} --json\` or \`commitlog backup ${shellWord(place.name)} --list --json\` lists`
+      : '';
   const choices = names.length === 0 ? 'it has none' : `it has ${names.slice(0, namedMax).join(', ')}${more}`;
   throw new BackupError('wrong-input', `"${named}" is not an ${what} in ${place.name}: ${choices}`, {
     path: place.name,

@@ -11,21 +11,21 @@ export const advice: Readonly<Record<ApiErrorCode | CommitlogErrorCode, string>>
   INVALID_BATCH:
     'Encode batches with a library of this project, and send each one unchanged. `problem` names the mistake.',
   OFFSET_OUT_OF_RANGE:
-    'Read within the offsets that `commitlog log info` shows. Retention has removed earlier records. To wait for later ones, follow the log. If the log went back, read it again from its start.',
+    'Read within the offsets that `commitlog log info NAME` shows. Retention has removed earlier records. To wait for later ones, follow the log. If the log went back, read it again from its start.',
   LOG_NOT_FOUND:
-    'Use a log that `commitlog log list` shows, or create this one with `commitlog log create`. `default` always exists.',
+    'Use a log that `commitlog log list` shows, or create this one with `commitlog log create NAME`. `default` always exists.',
   RECORD_ABORTED: 'Read from `continue_at`. This offset will never have a record.',
   LOG_EXISTS:
-    'Use the log as it is, or change it with `commitlog log change`. `commitlog log describe` shows its settings.',
+    'Use the log as it is, or change it with `commitlog log change NAME`. `commitlog log describe NAME` shows its settings.',
   DELETION_PENDING:
     'Start the nodes that `commitlog cluster status` reports as down, and try again. If they are gone for good, add `--force`.',
   GROUP_NOT_FOUND: 'Use a group that `commitlog group list` shows. The first member of a group creates it.',
-  GROUP_IN_USE: 'Stop the members that `commitlog group describe` shows, and try again.',
+  GROUP_IN_USE: 'Stop the members that `commitlog group describe GROUP` shows, and try again.',
   MEMBER_NOT_FOUND:
     'Use a node that `commitlog cluster members` lists. A new node appears there once it is running and connected.',
   MEMBER_EXISTS: 'No action needed: the node is a member.',
   GOSSIP_KEY_NOT_FOUND:
-    'Use a key that `commitlog keyring list` shows. Install a new one with `commitlog keyring install`.',
+    'Use a key that `commitlog keyring list` shows. Install a new one with `commitlog keyring install FILE`.',
   OFFSET_MISMATCH:
     'Another client has appended. Read the records from `expected`, decide again, and append at `actual`.',
   LOG_CLOSED: 'Append to another log: a closed log cannot be opened again. Its records can still be read.',
@@ -53,9 +53,9 @@ export const advice: Readonly<Record<ApiErrorCode | CommitlogErrorCode, string>>
   OVERLOADED:
     'Retry after the delay in `RetryInfo`, and send less at once. If this happens often, check the disk of the leader and the connections to its followers.',
   NO_SPACE:
-    'Remove other files, or old records: with `commitlog log compact` from a compacted log, and with `commitlog log trim` from others. `commitlog cluster status` names the full disks. Appends then succeed again.',
+    'Remove other files, or old records: with `commitlog log compact NAME` from a compacted log, and with `commitlog log trim NAME --before OFFSET` from others. `commitlog cluster status` names the full disks. Appends then succeed again.',
   MESSAGE_TOO_LARGE:
-    'Send smaller records, or raise the limit with `commitlog cluster record-limit`. To read larger records, raise the message limit of your gRPC client.',
+    'Send smaller records, or raise the limit with `commitlog cluster record-limit SIZE`. To read larger records, raise the message limit of your gRPC client.',
   CANCELLED: 'If you did not cancel the call, the connection was lost: try again.',
   UNKNOWN: "Read the message and the server's log.",
   INVALID_ARGUMENT: 'Correct the request as the message says.',
@@ -64,7 +64,7 @@ export const advice: Readonly<Record<ApiErrorCode | CommitlogErrorCode, string>>
   NOT_FOUND: 'Check the name in the request.',
   ALREADY_EXISTS: 'No action needed if this is the object that you wanted.',
   PERMISSION_DENIED:
-    "Add a grant to the policy. `commitlog acl explain` shows the rule that decides, and `commitlog cert inspect` the client's name.",
+    "Add a grant to the policy. `commitlog acl explain SUBJECT ACTION LOG` shows the rule that decides, and `commitlog cert inspect FILE` the client's name.",
   RESOURCE_EXHAUSTED: 'Send less at once, or raise the limit that the message names.',
   FAILED_PRECONDITION: 'Read the message: it names the missing condition.',
   ABORTED: 'Read the current state, and decide again.',
@@ -75,7 +75,7 @@ export const advice: Readonly<Record<ApiErrorCode | CommitlogErrorCode, string>>
     'Check the address, whether the server is running, and the certificates: a failed TLS handshake also causes this error.',
   DATA_LOSS: 'Restore a backup. Keep the damaged disks until then.',
   UNAUTHENTICATED:
-    "Check the certificate with `commitlog cert inspect`: the cluster's CA must have issued it, for exactly one identity.",
+    "Check the certificate with `commitlog cert inspect FILE`: the cluster's CA must have issued it, for exactly one identity.",
   TOO_LARGE: 'Send fewer or smaller records, or raise the limit that the message names.',
   RECORD_COMPACTED: "Look up the key's newest record, or read on from this offset.",
   COMPACTION_FAILED: 'Remove the cause that the message names, and compact the log again.',

@@ -5,8 +5,9 @@ import { chosenContext } from './contexts/context-file.js';
 import { CommandError, exitStatus, isExpected, statusOf } from './errors.js';
 import { translated } from './familiar-forms.js';
 import { type Format, formatNamed, formats, type Invocation, printed } from './invocation.js';
+import { type Call, carriedFlags, makeRunnable } from './printed-commands.js';
 import { refuseContradictions } from './repeated-options.js';
-import type { World } from './world.js';
+import { type World, withText } from './world.js';
 
 const footer = `
 Results go to standard output, messages to standard error. COMMITLOG_OUTPUT sets the default of --output.
@@ -32,19 +33,22 @@ interface GlobalOptions {
  * @returns the exit status
  */
 export async function run(args: readonly string[], world: World): Promise<number> {
-  const { out, err } = world;
   const program = rootCommand(world);
+  let flags: Call['flags'] = new Map();
+  const runnable = (text: string): string => makeRunnable(text, { program, commandName: world.commandName, flags });
+  const { out } = world;
+  const err = withText(world.err, runnable);
   let toYaml: (value: unknown) => string = JSON.stringify;
   let running = program;
   const invocation: Invocation = {
-    world,
+    world: { ...world, err },
     pathOf: (path) => {
       const { cwd } = program.opts<GlobalOptions>();
       if (path === '') throw emptyPath(running);
       return world.absolutePath(inHome(path, world), cwd && inHome(cwd, world));
     },
     format: 'table',
-    print: (result) => out.write(printed(result, invocation, toYaml)),
+    print: (result) => out.write(printed({ ...result, text: runnable(result.text) }, invocation, toYaml)),
     status: exitStatus.done,
   };
   program.hook('preAction', async (_, command) => {
@@ -54,6 +58,8 @@ export async function run(args: readonly string[], world: World): Promise<number
       if (context !== undefined) invocation.context = context;
       for (const warning of misspelledVariables(world.environment)) err.write(`commitlog: warning: ${warning}\n`);
     }
+    // Only now, because advice must not name a context that does not exist.
+    flags = carriedFlags(command);
     invocation.format = formatOf(program.opts<GlobalOptions>(), world);
     if (invocation.format === 'yaml') toYaml = (await import('./presentation/yaml.js')).toYaml;
   });

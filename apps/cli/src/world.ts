@@ -32,7 +32,7 @@ export interface World {
   /** Standard error, for errors and progress. */
   readonly err: Output;
   /** The machine on which a benchmark runs. */
-  readonly machine: Machine;
+  machine(): Machine;
   /**
    * How to call the command here, for advice: `commitlog`, or the script that runs it from source.
    */
@@ -121,6 +121,13 @@ export interface Output {
   isInBackground?(): boolean;
   /** Whether the user wants colours (https://no-color.org). */
   readonly hasColors: boolean;
+}
+
+/** An output that changes the text that is written to it. Bytes pass unchanged. */
+export function withText(output: Output, change: (text: string) => string): Output {
+  const write: Output['write'] = (data) => output.write(typeof data === 'string' ? change(data) : data);
+  // A copy would lose the getters.
+  return Object.create(output, { write: { value: write } }) as Output;
 }
 
 export interface Machine {

@@ -103,7 +103,7 @@ export async function typed(args: readonly string[], options: TypedOptions = {})
         onErr(err.at(-1)!.toString());
       },
     },
-    machine: { system: 'a system', node: '20.20.0', cpu: 'a CPU', cores: 2, memoryBytes: 1e9 },
+    machine: () => ({ system: 'a system', node: '20.20.0', cpu: 'a CPU', cores: 2, memoryBytes: 1e9 }),
     commandName: 'commitlog',
     version: '1.2.3',
     demoText: join(packageDirectory, 'text/the-log.txt'),

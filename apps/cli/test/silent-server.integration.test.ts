@@ -106,7 +106,9 @@ describe('a signal during a request that the server never answers', () => {
     const confirmed = adminV1.DrainNodeResponse.fromPartial({ logsLeft: 1, isDraining: true });
     expect(await interrupted('cluster drain n2', { drainNode: confirmed })).toMatchObject({
       status: 130,
-      err: 'commitlog: interrupted: the cluster continues to drain n2. To stop it: commitlog cluster drain n2 --cancel\n',
+      err: expect.stringMatching(
+        /^commitlog: interrupted: the cluster continues to drain n2\. To stop it: commitlog cluster drain n2 --cancel --servers \S+ --insecure\n$/,
+      ),
     });
   });
 

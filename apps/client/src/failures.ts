@@ -123,7 +123,7 @@ export function tooLarge(
 ): CommitlogError {
   const { bytes, count } = append;
   const canBeRaised = bytesMax < batchBytesMaxLargest;
-  const advice = canBeRaised ? ', or raise the limit with `commitlog cluster record-limit`' : '';
+  const advice = canBeRaised ? ', or raise the limit with `commitlog cluster record-limit SIZE`' : '';
   const message =
     count === 1
       ? `the record takes ${bytes} bytes with its key and headers, and the cluster accepts at most ${bytesMax}: send smaller records${advice}`

@@ -94,7 +94,7 @@ describe('appends', () => {
       code: 'TOO_LARGE',
       outcome: 'not-applied',
       message: expect.stringMatching(
-        /accepts at most 1114112: .* raise the limit with `commitlog cluster record-limit`/,
+        /accepts at most 1114112: .* raise the limit with `commitlog cluster record-limit SIZE`/,
       ),
     });
     const [before, after] = await Promise.all(small);

@@ -28,7 +28,7 @@ export function blockingText({ id, firstOffset, deadlineMs }: BlockingTransactio
   return `the open transaction ${JSON.stringify(id)} holds back the records from offset ${firstOffset} on, and times out at ${deadline}`;
 }
 
-const advice = 'try again when it has ended, or end it with `commitlog transaction abort`';
+const advice = 'try again when it has ended, or end it with `commitlog transaction abort ID`';
 
 /** The error for a read whose deadline has passed behind an open transaction. */
 export function readBlocked(transaction: BlockingTransaction): ApiError {

@@ -231,7 +231,7 @@ function aboutLogs(
   return [
     ...(stopped > 0
       ? [
-          `${of(stopped)} cannot take appends: most of their replicas are down or not in sync. If their disks are lost, use \`commitlog log recover\`.`,
+          `${of(stopped)} cannot take appends: most of their replicas are down or not in sync. If their disks are lost, use \`commitlog log recover NAME\`.`,
         ]
       : []),
     ...(fragile > 0 ? [`${of(fragile)} ${fragile === 1 ? 'is' : 'are'} one failure away from stopping.`] : []),
@@ -244,7 +244,7 @@ function aboutLogs(
 function aboutSpace(fullDisks: readonly string[], isRefusingAppends: boolean): string {
   const whose = fullDisks.length === 0 ? 'The disks of a quorum are full' : `No disk space on ${fullDisks.join(', ')}`;
   const effect = isRefusingAppends ? 'appends are refused, reads go on' : 'appends go on with the other nodes';
-  return `${whose}: ${effect}. Free some space, or remove old records: with \`commitlog log compact\` from a compacted log, and with \`commitlog log trim\` from others.`;
+  return `${whose}: ${effect}. Free some space, or remove old records: with \`commitlog log compact NAME\` from a compacted log, and with \`commitlog log trim NAME --before OFFSET\` from others.`;
 }
 
 function runningOf(voters: readonly VoterStanding[], down: readonly VoterStanding[]): string {
@@ -290,7 +290,7 @@ interface Outlook {
 function outlook({ hasLeader, all, up, quorum, lost, changing, isImpaired, hasBrokenLinks }: Outlook): string {
   const mayBeLost = up - quorum;
   if (all - lost < quorum) {
-    return 'the data of a majority is lost, so acknowledged records may be missing, and the cluster cannot continue. Create a new one with `commitlog restore`';
+    return 'the data of a majority is lost, so acknowledged records may be missing, and the cluster cannot continue. Create a new one with `commitlog restore SOURCE DIR --node-id ID`';
   }
   if (mayBeLost < 0) {
     return `${-mayBeLost} more must come back before appends go on (${quorum} of ${all} must run); what is committed can be read`;
@@ -317,7 +317,7 @@ function aboutElection(down: readonly VoterStanding[]): string {
   if (stopped.length > 0) parts.push(`If no leader is elected, start ${stopped.join(' and ')}`);
   if (lost.length > 0) {
     parts.push(
-      `If that majority needs the lost data of ${lost.join(' and ')}, no leader can be elected: create a new cluster with \`commitlog restore\``,
+      `If that majority needs the lost data of ${lost.join(' and ')}, no leader can be elected: create a new cluster with \`commitlog restore SOURCE DIR --node-id ID\``,
     );
   }
   return parts.join('. ');

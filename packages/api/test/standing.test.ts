@@ -40,7 +40,7 @@ describe('the summary of the state of a cluster', () => {
       /^1 of 3 voters is up \(n1 has lost its data, n2 is down\): 1 more must come back /,
     );
     expect(lost(2).sentence).toBe(
-      '1 of 3 voters is up (n1 has lost its data, n2 has lost its data): the data of a majority is lost, so acknowledged records may be missing, and the cluster cannot continue. Create a new one with `commitlog restore`.',
+      '1 of 3 voters is up (n1 has lost its data, n2 has lost its data): the data of a majority is lost, so acknowledged records may be missing, and the cluster cannot continue. Create a new one with `commitlog restore SOURCE DIR --node-id ID`.',
     );
   });
 
@@ -90,7 +90,7 @@ describe('the summary of the state of a cluster', () => {
     [{ logs: 1, stopped: 0, fragile: 1 }, '1 of 1 log is one failure away from stopping.'],
     [
       { logs: 9, stopped: 3, fragile: 0 },
-      '3 of 9 logs cannot take appends: most of their replicas are down or not in sync. If their disks are lost, use `commitlog log recover`.',
+      '3 of 9 logs cannot take appends: most of their replicas are down or not in sync. If their disks are lost, use `commitlog log recover NAME`.',
     ],
   ])('is not well while a log is at risk: %j', (logs, problem) => {
     const { isWell, sentence } = standing('uuu', { logs });
@@ -134,7 +134,7 @@ describe('the summary of the state of a cluster', () => {
       fullDisks: ['n1', 'n2'],
       isRefusingAppends: true,
       sentence:
-        'All 3 voters are up. No disk space on n1, n2: appends are refused, reads go on. Free some space, or remove old records: with `commitlog log compact` from a compacted log, and with `commitlog log trim` from others.',
+        'All 3 voters are up. No disk space on n1, n2: appends are refused, reads go on. Free some space, or remove old records: with `commitlog log compact NAME` from a compacted log, and with `commitlog log trim NAME --before OFFSET` from others.',
     });
   });
 

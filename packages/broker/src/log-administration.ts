@@ -366,6 +366,6 @@ function emptyArchive(endOffset: number): ArchiveStatus {
 /** @throws ApiError `FAILED_PRECONDITION` for a log without compaction */
 function compactedId({ id, name, settings }: CatalogLog): string {
   if (settings.compaction !== undefined) return id;
-  const message = `log "${name}" is not compacted: use \`commitlog log change ${name} --compact\`, or remove old records with \`commitlog log trim\``;
+  const message = `log "${name}" is not compacted: use \`commitlog log change ${name} --compact\`, or remove old records with \`commitlog log trim ${name} --before OFFSET\``;
   throw new ApiError('FAILED_PRECONDITION', message, { metadata: { log: name } });
 }

@@ -23,7 +23,7 @@ const rules: readonly Rule[] = [
     credential: 'certificate',
     subject: 'The certificate in tls.cert',
     noticeDays: 14,
-    remedy: 'Run `commitlog cert renew` with that file, and copy certificate and key to the node.',
+    remedy: 'Run `commitlog cert renew FILE` with that file, and copy certificate and key to the node.',
   },
   {
     credential: 'authority',
@@ -41,7 +41,7 @@ const rules: readonly Rule[] = [
     credential: 'http',
     subject: 'The certificate in http.tls-cert',
     noticeDays: 14,
-    remedy: 'Renew it at its issuer or with `commitlog cert renew`, and copy certificate and key to the node.',
+    remedy: 'Renew it at its issuer or with `commitlog cert renew FILE`, and copy certificate and key to the node.',
   },
 ];
 

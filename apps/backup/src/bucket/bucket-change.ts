@@ -10,6 +10,7 @@ import {
 } from '@commitlog/bucket';
 import { LogError } from '@commitlog/log';
 import { mapAtOnce, TaskLimit } from '@commitlog/runtime';
+import { shellWord } from '@commitlog/runtime/internal';
 import { type BackupContents, listName, storedContents } from '../backup-contents.js';
 import { type BackupChange, type ChangeOptions, onlyCopy } from '../backup-place.js';
 import { BackupError } from '../errors.js';
@@ -210,7 +211,7 @@ export class BucketChange implements BackupChange {
     if (first === undefined) return;
     const objects = `${urlOf(bucket, first)} ${others.length > 0 ? `and ${others.length} more are` : 'is'}`;
     const advice = this.#repairs
-      ? 'commitlog log verify names their copies, and --delete-copy removes an unused one'
+      ? `\`commitlog log verify ${shellWord(bucket.url)}\` names their copies, and --delete-copy removes an unused one`
       : "add --repair, and check the bucket's lifecycle rules";
     const message = `the backup was updated, but ${objects} missing or damaged: ${advice}`;
     throw new LogError('damaged', message, { path: bucket.url });

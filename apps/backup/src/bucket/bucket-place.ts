@@ -109,7 +109,7 @@ export class BucketPlace implements BackupPlace {
   }
 
   noBackupError(): BackupError {
-    const message = `${this.name} has no backup: check the address, and that \`commitlog backup\` has finished once`;
+    const message = `${this.name} has no backup: check the address, and that a backup to it has finished once`;
     return new BackupError('wrong-file', message, { path: this.name });
   }
 

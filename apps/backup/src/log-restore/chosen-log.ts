@@ -1,5 +1,6 @@
 import type { ListedLog } from '@commitlog/agent';
 import { defaultLog } from '@commitlog/api';
+import { shellWord } from '@commitlog/runtime/internal';
 import type { BackupPlace } from '../backup-place.js';
 import { BackupError } from '../errors.js';
 import { clusterInBackup, type FoundBackup, type Selection } from '../restore/backup-source.js';
@@ -30,7 +31,7 @@ export async function pointWith(
   } catch (error) {
     if (!(error instanceof NoSuchLog)) throw error;
     const when = selection.atMs === undefined ? '' : ' up to that time';
-    const message = `the backup has no log ${JSON.stringify(name)}${when}: check the name. If an earlier release has backed up only this log, use \`log restore default --as ${name}\``;
+    const message = `the backup has no log ${JSON.stringify(name)}${when}: check the name. If an earlier release has backed up only this log, use \`commitlog log restore default --from ${shellWord(place.name)} --as ${shellWord(name)}\``;
     throw new BackupError('usage', message, { path: place.name });
   }
 }
@@ -66,7 +67,7 @@ export function chosenLog(source: FoundBackup, name: string, target: string): Ch
 export function withoutDeadLetters(chosen: ChosenLog, reason: string): ChosenLog {
   const name = chosen.deadLetters[0]?.log.name;
   if (name === undefined) return chosen;
-  const warning = `dead letters are not restored ${reason}. To read them, use \`commitlog log restore ${name} --as NAME\``;
+  const warning = `dead letters are not restored ${reason}. To read them, use \`commitlog log restore ${name} --from BACKUP --as NAME\``;
   return { ...chosen, deadLetters: [], warnings: [...chosen.warnings, warning] };
 }
 
@@ -87,7 +88,7 @@ function plainLog(source: FoundBackup, name: string, target: string): FoundLog {
   const found = source.others.find(({ log }) => log.name === name)!;
   const { stream, deadLettersOf } = found.log;
   if (stream?.fork !== undefined) {
-    const message = `"${name}" is a fork, whose first records belong to its source: restore both into a new cluster with \`commitlog restore --log ${name}\``;
+    const message = `"${name}" is a fork, whose first records belong to its source: restore both into a new cluster with \`commitlog restore BACKUP DIR --node-id ID --log ${shellWord(name)}\``;
     throw new BackupError('usage', message);
   }
   if (deadLettersOf !== undefined && target === name) {

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import type { LogToRestore } from '@commitlog/agent';
 import { LogError } from '@commitlog/log';
 import { headerBytes } from '@commitlog/record';
+import { shellWord } from '@commitlog/runtime/internal';
 import { BackupError } from '../errors.js';
 import type { FoundBackup } from '../restore/backup-source.js';
 import { unused } from '../restore/point-records.js';
@@ -70,6 +71,6 @@ async function intactPlan(
   const plan = await planRestore(only, { ...options, keep: 'oldest', onProgress: () => {} });
   const problem = source.catalogDamage?.message ?? plan.lost[0]?.reason;
   if (problem === undefined) return plan;
-  const message = `the log is not restored, because the backup is damaged: ${problem}. \`commitlog restore --skip-damaged\` restores the rest into a new cluster`;
+  const message = `the log is not restored, because the backup is damaged: ${problem}. \`commitlog restore ${shellWord(from)} DIR --node-id ID --skip-damaged\` restores the rest into a new cluster`;
   throw new BackupError('wrong-file', message, { path: from });
 }

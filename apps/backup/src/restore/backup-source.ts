@@ -1,5 +1,6 @@
 import type { GroupToRestore } from '@commitlog/agent';
 import { mapAtOnce } from '@commitlog/runtime';
+import { shellWord } from '@commitlog/runtime/internal';
 import { requireDistinct } from '../backup-check.js';
 import { type BackedUpLog, type BackupContents, listName } from '../backup-contents.js';
 import { type BackupPlace, directoriesIn, type FoundContents, onlyCopy } from '../backup-place.js';
@@ -57,7 +58,7 @@ export async function clusterInBackup(place: BackupPlace, selection: Selection =
   const isListLost = damage !== undefined && found.logs.length === 0;
   const current: FoundContents = isListLost ? { ...found, logs: (await directoriesIn(place)).map(unlistedLog) } : found;
   if (current.logs.length === 0 && selection.atMs === undefined) {
-    const message = `the backup in ${place.name} lists no logs: its first run did not finish, or was not allowed to read any. Run \`commitlog backup\` again, or use another backup`;
+    const message = `the backup in ${place.name} lists no logs: its first run did not finish, or was not allowed to read any. Run \`commitlog backup ${shellWord(place.name)}\` again, or use another backup`;
     throw new BackupError('wrong-file', message, { path: place.name });
   }
   const cluster = await clusterAt(await pointsFrom(place, current, selection.atMs), selection, place);

@@ -28,7 +28,10 @@ export async function forgetOldPoints(
   const lastCopies = await lastCopiesIn(points, newest);
   const names = [...new Set(old.flatMap((point) => lastCopies.get(point) ?? []))];
   const [title, advice] = keepsVanishedLogs
-    ? ['old restore points stay, because they have the last copy of these logs', 'commitlog log restore gets one back.']
+    ? [
+        'old restore points stay, because they have the last copy of these logs',
+        '`commitlog log restore NAME --from BACKUP` gets one back.',
+      ]
     : ['this run removes the last copy of these logs', 'They vanished longer ago than the time of --keep-within.'];
   listed(title, names, advice).forEach(onWarning);
   const forgotten = keepsVanishedLogs ? old.filter((point) => !lastCopies.has(point)) : old;

@@ -36,7 +36,7 @@ export function removalWarnings({ losses, gaps, vanished }: Removals, last: Kept
     ...listed(
       'these logs have vanished since the last run',
       vanished,
-      'To get one back, use commitlog log restore while a restore point still has it.',
+      'To get one back, use `commitlog log restore NAME --from BACKUP` while a restore point still has it.',
     ),
   ];
 }

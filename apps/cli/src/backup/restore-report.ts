@@ -35,9 +35,7 @@ export function restoreReport(
     ...(missing.length === 0 ? [] : [`  missing      ${missingInWords(missing)}\n`]),
     ...result.lossLines.map((loss) => `  lost         ${loss}\n`),
     ...archiveNotes(result, archive).map((note) => `  archive      ${note}\n`),
-    ...(rehearsal
-      ? ['  rehearsal    commitlog backup will refuse to write this cluster to the backup of another one.\n']
-      : []),
+    ...(rehearsal ? ['  rehearsal    This cluster cannot be written to the backup of another one.\n'] : []),
   ];
   const pointTime = point?.timeMs === undefined ? undefined : moment(point.timeMs);
   return {
@@ -63,8 +61,7 @@ function archiveNotes({ hadArchive, clusterId }: RestoreResult, url: string | un
 }
 
 function possibleLoss({ nodes }: RestoreResult, pointTime: string | undefined): string {
-  const run =
-    pointTime === undefined ? 'the last run of commitlog backup' : `the run of commitlog backup at ${pointTime}`;
+  const run = pointTime === undefined ? 'the last run of the backup' : `the run of the backup at ${pointTime}`;
   if (nodes === 0) return `Every record that was appended after ${run}.`;
   return `Every record that was acknowledged while ${nodes === 1 ? 'this node was' : 'these nodes were'} down or behind. The other
                nodes had these records, so nothing here shows how many there were.`;

@@ -130,7 +130,7 @@ async function measure(
     const client = await connect({ log });
     const result = await bench(client.foundPartitions?.partitions ?? [client], settings, signal, world);
     if (result.verified === false) invocation.status = exitStatus.negative;
-    const json = { ...settings, ...result, durability, environment: world.machine };
+    const json = { ...settings, ...result, durability, environment: world.machine() };
     invocation.print({ json, text: inWords(settings, result, durability, invocation) });
   });
 }
@@ -151,7 +151,7 @@ function inWords(
     ]);
   const numbers = ['records', 'records/s', 'MB/s', 'p50 ms', 'p90 ms', 'p99 ms', 'p99.9 ms', 'max ms'];
   const columns = ['', ...numbers.map(numeric)];
-  const { cpu, cores, memoryBytes, system, node } = world.machine;
+  const { cpu, cores, memoryBytes, system, node } = world.machine();
   const paced =
     rate === undefined ? `${some(inFlight, 'append')} in flight at a time` : `${count(rate)} due each second`;
   const told = facts([

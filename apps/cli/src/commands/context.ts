@@ -53,7 +53,9 @@ export function contextCommands(parent: Command, invocation: Invocation): void {
       ]);
       const columns = ['name', 'used', 'servers', 'certificate'];
       const text =
-        listed.length === 0 ? 'there are no contexts: create one with `commitlog context add`\n' : table(columns, rows);
+        listed.length === 0
+          ? 'there are no contexts: create one with `commitlog context add NAME --servers HOST:PORT`\n'
+          : table(columns, rows);
       print({ json: { contexts: listed }, lines: listed, text });
     });
   context

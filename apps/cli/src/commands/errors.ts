@@ -35,7 +35,7 @@ export function errorsCommand(parent: Command, { print }: Invocation): void {
       const code = named.toUpperCase().replaceAll('-', '_');
       const error = errors.find((each) => each.code === code);
       if (error !== undefined) return print(one(error));
-      throw new CommandError('usage', `there is no error code "${named}": commitlog errors lists all`);
+      throw new CommandError('usage', `there is no error code "${named}": \`commitlog errors\` lists all`);
     });
 }
 

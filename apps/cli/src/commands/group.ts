@@ -1,4 +1,5 @@
 import type { GroupDetails, GroupLogDescription, GroupSummary, MovedCursor } from '@commitlog/client';
+import { shellWord } from '@commitlog/runtime/internal';
 import type { Command } from 'commander';
 import { confirmName } from '../confirmation.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
@@ -128,7 +129,7 @@ function obstaclesOf({ name, members, logs }: Pick<GroupDetails, 'name' | 'membe
   for (const { log, slowHandler: slow, deaths, unreadAncestor } of logs) {
     if (unreadAncestor)
       lines.push(
-        `"${log}" waits for "${unreadAncestor}", which no member reads. Read it too, or skip its records: commitlog group reset ${name} --log ${unreadAncestor} --to end`,
+        `"${log}" waits for "${unreadAncestor}", which no member reads. Read it too, or skip its records: commitlog group reset ${shellWord(name)} --log ${unreadAncestor} --to end`,
       );
     if (slow)
       lines.push(`the handler for offset ${slow.offset} of "${log}" has been running for ${delay(slow.runningMs)}`);
@@ -246,6 +247,6 @@ function repeatedText(
   const losesProgress = moved.some(
     ({ oldCursor = 0, newCursor, repeated = 0 }) => repeated > Math.max(oldCursor - newCursor, 0),
   );
-  const advice = `to get past one waiting job without that, use: commitlog group skip ${name} --log LOG --offset OFFSET\n`;
+  const advice = `to get past one waiting job without that, use: commitlog group skip ${shellWord(name)} --log LOG --offset OFFSET\n`;
   return `\n${some(total, 'finished job')} ${dryRun ? 'would' : 'will'} run again\n${losesProgress ? advice : ''}`;
 }

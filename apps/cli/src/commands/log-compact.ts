@@ -77,7 +77,7 @@ function reportOf({ name, compaction = {} }: LogDetails, gain: Gain): string {
   if (heldBack > 0) {
     lines.push(
       `The minimum age of ${age(minAgeMs)} holds back ${some(heldBack, 'replaced record')}, which can still be read.`,
-      `For no minimum age: commitlog log change ${name} --min-age 0, then compact again.`,
+      `For no minimum age, run \`commitlog log change ${name} --min-age 0\`, and then compact again.`,
     );
   }
   lines.push(

@@ -81,7 +81,7 @@ function planText(name: string, { survivor, fenced, logs }: replicasV1.PlanRecov
     `${name} has no quorum. It can continue from the replica on ${survivor}${others}:\n`,
     table(['log', numeric('next offset'), 'last entry'], rows),
     'Any records from the next offset on are lost, even if they were acknowledged. New records get their offsets.\n',
-    'If they include results of a transform, its group skips their inputs. To process these again, use commitlog group reset.\n',
+    'If they include results of a transform, its group skips their inputs. To process these again, use `commitlog group reset GROUP --to OFFSET`.\n',
     'Open transactions are aborted first. A committed one can be torn: it loses its records here, and keeps those in other logs.\n',
     'Readers that keep only an offset do not notice this, such as HTTP clients without Record-Position. Move them back.\n',
     ...losses,

@@ -43,7 +43,7 @@ export async function warnOfOutdatedValues(
     return [];
   }
   if (older.length === 0) return [];
-  const commands = older.map(({ log, before }) => `  commitlog log trim ${log} --before ${before}\n`).join('');
+  const commands = older.map(({ log, before }) => `commitlog log trim ${log} --before ${before}\n`).join('');
   err.write(
     `commitlog: warning: the log has grown, so keys that this trim removes from "${trim.log}" may have older values in their former partitions. get and tables then return those, with a warning. To delete them, with all other records from that time:\n${commands}`,
   );

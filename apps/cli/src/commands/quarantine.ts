@@ -1,4 +1,5 @@
 import type { DecidedFinding, QuarantineAction, QuarantinedLog } from '@commitlog/agent';
+import { shellArgument, shellWord } from '@commitlog/runtime/internal';
 import type { Command } from 'commander';
 import { CommandError, exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
@@ -67,7 +68,7 @@ async function reportOn(
   const isOnlyNode = await agent.isOnlyNode(path, findings, world).catch(unreadable);
   if (action === undefined) return { findings, isOnlyNode, logs };
   if (action === 'discard' && isOnlyNode) {
-    const message = `${path} belongs to the only node of its cluster, so there is no other node to copy the data from. To continue with the records that are left, run: commitlog quarantine accept ${named}`;
+    const message = `${path} belongs to the only node of its cluster, so there is no other node to copy the data from. To continue with the records that are left, run: commitlog quarantine accept ${shellArgument(named)}`;
     throw new CommandError('usage', message, { path });
   }
   const decided = await agent.decideQuarantine(path, action, world).catch(refuse('unwritable-file'));
@@ -94,12 +95,12 @@ function advice(dir: string, { findings, isOnlyNode }: Report): string[] {
   const choices = isOnlyNode
     ? [
         'This is the only node of its cluster, so no other node has the missing records.',
-        `To continue with the records that are left:  commitlog quarantine accept ${dir}`,
+        `To continue with the records that are left:  commitlog quarantine accept ${shellArgument(dir)}`,
       ]
     : [
         'The node does not use this data. It may have records that no other node has.',
-        `If the cluster works without this data:  commitlog quarantine discard ${dir}`,
-        `If most nodes are in quarantine:         commitlog quarantine accept ${dir}`,
+        `If the cluster works without this data:  commitlog quarantine discard ${shellArgument(dir)}`,
+        `If most nodes are in quarantine:         commitlog quarantine accept ${shellArgument(dir)}`,
       ];
   return [...choices, `See "${section}" in docs/recover.md.`];
 }
@@ -113,7 +114,8 @@ function shortenedLogs({ logs, isOnlyNode }: Report): string[] {
 }
 
 function discardedLogs(dir: string, { logs }: Report): string[] {
-  const rescue = `Get their records from ${dir}/set-aside with commitlog restore`;
+  const setAside = `${dir}/set-aside`;
+  const rescue = `Get their records with \`commitlog restore ${shellWord(setAside)} DIR --node-id ID\``;
   if (logs === undefined) return [`When the node starts, it logs which logs have no other replica. ${rescue}.`, ''];
   const lines = logs.filter(({ hasOtherReplica }) => !hasOtherReplica).map(lineOf);
   return lines.length === 0 ? [] : [`These logs have no other replica, and stop. ${rescue}:`, ...firstOf(lines), ''];

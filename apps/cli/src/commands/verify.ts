@@ -2,6 +2,7 @@ import { verifyBackup } from '@commitlog/backup';
 import { isDataDirectory, logDirectoryIn, verifyEach } from '@commitlog/backup/internal';
 import { type Finding, type Verification, type VerifySettings, verifyLog } from '@commitlog/log';
 import type { Files } from '@commitlog/runtime';
+import { shellWord } from '@commitlog/runtime/internal';
 import type { Command } from 'commander';
 import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../backup/place-options.js';
 import { exitStatus } from '../errors.js';
@@ -18,9 +19,9 @@ interface Report extends Verification {
   readonly unusedCopies?: readonly string[];
 }
 
-const backupAdvice = `
-Nothing was changed. To copy damaged records from the cluster again, run commitlog backup --repair.
-Without the cluster, commitlog restore --skip-damaged restores the rest.
+const backupAdvice = (dir: string): string => `
+Nothing was changed. To copy damaged records from the cluster again, run \`commitlog backup ${shellWord(dir)} --repair\`.
+Without the cluster, \`commitlog restore ${shellWord(dir)} DIR --node-id ID --skip-damaged\` restores the rest.
 `;
 
 export function verifyCommand(parent: Command, invocation: Invocation): void {
@@ -101,7 +102,7 @@ function inWords(
     ...unused.map(
       (copy) => `unused  ${copy}: a deleted log or an earlier copy, which at most earlier restore points need\n`,
     ),
-    ...(isBackup && !isSound ? [backupAdvice] : advice(damage)),
+    ...(isBackup && !isSound ? [backupAdvice(read.dir)] : advice(damage)),
   ].join('');
 }
 

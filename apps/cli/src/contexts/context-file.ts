@@ -96,7 +96,10 @@ export async function chosenContext(name: string | undefined, components: Compon
 export function requireContext(name: string, contexts: Contexts['contexts']): Context {
   if (Object.hasOwn(contexts, name)) return contexts[name]!;
   const names = Object.keys(contexts);
-  const advice = names.length === 0 ? 'Create it with `commitlog context add`' : `Expected one of ${names.join(', ')}`;
+  const advice =
+    names.length === 0
+      ? 'Create it with `commitlog context add NAME --servers HOST:PORT`'
+      : `Expected one of ${names.join(', ')}`;
   throw new CommandError('usage', `there is no context "${name}". ${advice}`);
 }
 

@@ -1,4 +1,5 @@
 import { type Files, hasErrorCode } from '@commitlog/runtime';
+import { shellWord } from '@commitlog/runtime/internal';
 import { CommandError } from '../errors.js';
 import { size } from '../presentation/quantity.js';
 
@@ -16,7 +17,7 @@ export async function readTextFile(path: string, { files }: { readonly files: Fi
     try {
       const bytes = await file.size();
       if (bytes > bytesMax) {
-        const message = `${path} has ${size(bytes)}: name a file of at most ${size(bytesMax)}, or use commitlog produce`;
+        const message = `${path} has ${size(bytes)}: name a file of at most ${size(bytesMax)}, or use \`commitlog produce ${shellWord(path)} --log NAME\``;
         throw new CommandError('wrong-file', message, { path });
       }
       const content = Buffer.alloc(bytes);

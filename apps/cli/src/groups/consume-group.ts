@@ -39,7 +39,7 @@ export async function consumeGroup(
     unadoptedNames(client, logs).catch(() => []),
     interruption,
   )) {
-    const advice = `To read them, use --log '${name}/*', or run commitlog log adopt ${name} --partitions N`;
+    const advice = `To read them, use --log '${name}/*', or run: commitlog log adopt ${name} --partitions N`;
     world.err.write(`commitlog: warning: there is no log "${name}", but logs such as "${name}/0". ${advice}\n`);
   }
   const waiting = new Progress(world.err, clock);

@@ -1,6 +1,7 @@
 import { partitionName } from '@commitlog/api';
 import type { Groups } from '@commitlog/client';
 import { TaskLimit } from '@commitlog/runtime';
+import { shellArgument } from '@commitlog/runtime/internal';
 import type { Invocation } from '../invocation.js';
 import { some } from '../presentation/quantity.js';
 
@@ -19,7 +20,7 @@ export async function warnOfWaitingLanes(
     const lanes = logs.reduce((sum, { log, waitingLanes = 0 }) => sum + (names.has(log) ? waitingLanes : 0), 0);
     if (lanes === 0) return;
     world.err.write(
-      `commitlog: warning: group "${group}" has ${some(lanes, 'waiting lane')} in "${name}". If it keeps the order of keys, it processes no keys that move out of those partitions until these records are finished. See: commitlog group describe ${group}\n`,
+      `commitlog: warning: group "${group}" has ${some(lanes, 'waiting lane')} in "${name}". If it keeps the order of keys, it processes no keys that move out of those partitions until these records are finished. See: commitlog group describe ${shellArgument(group)}\n`,
     );
   };
   // The warning is only advice, so a failure must not prevent the growth.

@@ -81,9 +81,7 @@ function worldOf(main: string): World {
     },
     out: output(process.stdout),
     err: visibleOutput(output(process.stderr)),
-    get machine() {
-      return machine();
-    },
+    machine,
     commandName: commandName(isInClone),
     version: (JSON.parse(readFileSync(packageFile('package.json'), 'utf8')) as { version: string }).version,
     demoText: packageFile('text/the-log.txt'),

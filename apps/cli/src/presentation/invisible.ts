@@ -1,4 +1,4 @@
-import type { Output } from '../world.js';
+import { type Output, withText } from '../world.js';
 
 /*
  * Other clients choose much of what commands print. Control characters would move the cursor or
@@ -27,9 +27,7 @@ export function visibleJson(value: object): string {
 
 /** An output that escapes text. Bytes pass unchanged. */
 export function visibleOutput(output: Output): Output {
-  const write: Output['write'] = (data) => output.write(typeof data === 'string' ? visibleLines(data) : data);
-  // A copy would lose the getters.
-  return Object.create(output, { write: { value: write } }) as Output;
+  return withText(output, visibleLines);
 }
 
 /** The code point of a character, with at least this number of digits. */

@@ -35,6 +35,8 @@ export class AppendedInput {
   readonly unit: 'line' | 'record';
   #acknowledgedLine = 0;
   #unknownLine = 0;
+  /** The log of the records whose outcome is unknown. */
+  #log = '';
 
   constructor(delimiter: Buffer) {
     this.unit = unitOf(delimiter);
@@ -47,8 +49,10 @@ export class AppendedInput {
     this.#acknowledgedLine = line;
   }
 
-  failed(error: unknown, { line }: InputPosition): void {
-    if ((error as CommitlogError).outcome === 'unknown') this.#unknownLine = Math.max(this.#unknownLine, line);
+  failed(error: unknown, { line, log }: InputPosition): void {
+    if ((error as CommitlogError).outcome !== 'unknown') return;
+    this.#unknownLine = Math.max(this.#unknownLine, line);
+    this.#log = log;
   }
 
   /**
@@ -85,9 +89,12 @@ export class AppendedInput {
         : `The input is in the log up to and including ${unit} ${count(appendedLines)}`;
     if (possibleLines === appendedLines) return `${certain}.\n`;
     const possible = `${unit}${possibleLines === appendedLines + 1 ? '' : 's'} ${range(appendedLines + 1, possibleLines)}`;
-    const from = this.last === undefined ? '--last 10' : `--from ${this.last.offset + 1}`;
+    const command =
+      this.last === undefined
+        ? `commitlog consume --log ${this.#log} --last 10`
+        : `commitlog consume --log ${this.#log} --from ${this.last.offset + 1}`;
     return `${certain}, perhaps also ${possible}: sent, but not acknowledged.
-Before you continue, see what is there: commitlog consume ${from}
+Before you continue, see what is there: ${command}
 `;
   }
 }

@@ -78,7 +78,7 @@ describe('a backup', () => {
 
     const restored = await typed(['restore', backup, join(dir, 'n1'), '--node-id', 'n1'], { cwd: dir });
     expect(restored).toMatchObject({ status: 0, err: '' });
-    expect(restored.out).toContain('after the run of commitlog backup at');
+    expect(restored.out).toContain('after the run of the backup at');
     const n1 = await started('n1', join(dir, 'n1'));
     const n2 = await started('n2', join(dir, 'n2'), { join: n1.address });
     const before = await contentOf(log);

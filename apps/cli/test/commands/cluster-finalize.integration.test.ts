@@ -34,9 +34,11 @@ async function upgradedCluster() {
 it('keeps the protocol number until the command, and says so', async () => {
   const { cluster, run, status } = await upgradedCluster();
   const { out } = await run('cluster status');
-  expect(out).toContain('The upgrade waits for `commitlog cluster finalize`.');
+  expect(out).toMatch(/The upgrade waits for `commitlog cluster finalize --servers \S+ --insecure`\./);
   expect(out).toMatch(/protocol +16\n +upgrade +to protocol \d+; .* manual on n3\n +waiting +journal, /);
-  expect((await run('group retry billing --log orders --offset 0')).err).toContain('`commitlog cluster finalize`');
+  expect((await run('group retry billing --log orders --offset 0')).err).toContain(
+    '`commitlog cluster finalize --servers ',
+  );
 
   await cluster.stopNode('n3');
   expect(await run('cluster finalize')).toMatchObject({

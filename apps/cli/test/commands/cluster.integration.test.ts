@@ -73,7 +73,7 @@ describe('a healthy cluster of three', () => {
   it('drain names the next step, and --cancel ends it', async () => {
     expect(await run('cluster', 'drain', 'n3')).toMatchObject({
       status: 0,
-      out: 'no log besides "default" needs n3. To remove it: commitlog cluster remove n3\n',
+      out: `no log besides "default" needs n3. To remove it: commitlog cluster remove n3 --servers ${cluster.addresses.join(',')} --insecure\n`,
     });
     expect(await run('cluster', 'drain', 'n3', '--cancel')).toMatchObject({
       status: 0,

@@ -32,7 +32,7 @@ const lost = { health: Health.FAILED, isDataLost: true };
 it.each([Role.VOTER, Role.LEARNER])('mentions a restore if a disk is lost during a change (role %i)', async (role) => {
   const sentence = await sentenceWith({ ...lost, role }, true);
   expect(sentence).not.toContain('is being elected');
-  expect(sentence).toMatch(/majority of the previous voters.* n2.*`commitlog restore`/);
+  expect(sentence).toMatch(/majority of the previous voters.* n2.*`commitlog restore SOURCE DIR --node-id ID`/);
 });
 
 it('says to start a node that is down during a change', async () => {

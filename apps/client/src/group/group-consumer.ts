@@ -4,6 +4,7 @@ import type { groupsV1 } from '@commitlog/api/client';
 import { progressFormatOf } from '@commitlog/api/client';
 import type { RecordView } from '@commitlog/record';
 import { TaskLimit } from '@commitlog/runtime';
+import { shellWord } from '@commitlog/runtime/internal';
 import { type ConsumerObserver, unobserved } from '../connection/consumer-observer.js';
 import { CommitlogError } from '../errors.js';
 import { closed, invalid } from '../failures.js';
@@ -454,7 +455,7 @@ function obstacleIn(
 ): CommitlogError | undefined {
   const { unreadAncestor } = state;
   if (unreadAncestor !== undefined) {
-    const message = `a new partition waits for earlier records of its keys in "${unreadAncestor}", which no member of the group reads. Read that partition too, or skip its records: commitlog group reset ${group} --log ${unreadAncestor} --to end`;
+    const message = `a new partition waits for earlier records of its keys in "${unreadAncestor}", which no member of the group reads. Read that partition too, or skip its records: commitlog group reset ${shellWord(group)} --log ${unreadAncestor} --to end`;
     return new CommitlogError('INVALID_ARGUMENT', message, { retryable: true });
   }
   const absence = absenceIn(state, logs);

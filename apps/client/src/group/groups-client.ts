@@ -8,6 +8,7 @@ import {
   type ServiceClient,
 } from '@commitlog/api/client';
 import { sleep } from '@commitlog/runtime';
+import { shellArgument } from '@commitlog/runtime/internal';
 import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
@@ -156,7 +157,7 @@ export class GroupsClient implements Groups {
       const partitions = await this.#partitionsOf(log);
       for (const partition of partitions) wanted.add(partition);
       if (logs.some((each) => partitions.includes(each.log))) continue;
-      const warning = `group "${group}" does not read a log ${JSON.stringify(log)}: \`commitlog group describe ${group}\` lists its logs`;
+      const warning = `group "${group}" does not read a log ${JSON.stringify(log)}: \`commitlog group describe ${shellArgument(group)}\` lists its logs`;
       yield { log, replayed: 0, waiting: 0, skipped: 0, toSource: false, isLast: true, warnings: [warning] };
     }
     for (const { log, deadLetterLog, takesReplays } of logs) {

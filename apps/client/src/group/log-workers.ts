@@ -1,5 +1,6 @@
 import type { groupsV1 } from '@commitlog/api/client';
 import type { Clock } from '@commitlog/runtime';
+import { shellWord } from '@commitlog/runtime/internal';
 import { CommitlogError } from '../errors.js';
 import type { ConsumerEvents } from './consumer-events.js';
 import { HandlerLimit } from './handler-limit.js';
@@ -127,7 +128,7 @@ function sourceIdOf({ replay, logId }: groupsV1.AssignedLog): string {
 
 function seekDropped(log: string, { offset, hasBegun }: UnfinishedSeek): CommitlogError {
   const message = hasBegun
-    ? `the seek in "${log}" has stopped at offset ${offset}: the consumer gave up the log before it had repeated all records. To move the group back, use \`commitlog group reset\``
+    ? `the seek in "${log}" has stopped at offset ${offset}: the consumer gave up the log before it had repeated all records. To move the group back, use \`commitlog group reset GROUP --log ${shellWord(log)} --to OFFSET\``
     : `the seek to offset ${offset} of "${log}" had no effect: the consumer gave up the log before it got there`;
   return new CommitlogError('OFFSET_OUT_OF_RANGE', message, { offset });
 }

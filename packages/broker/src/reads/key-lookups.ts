@@ -208,6 +208,6 @@ function lastRecordOf(key: Uint8Array, batch: Buffer): Buffer | undefined {
 }
 
 function exhausted({ call: { log }, bytesMax }: Search): ApiError {
-  const message = `the lookup has used its budget of ${bytesMax} bytes in log "${log}", and the key may be in the rest: raise the budget (\`commitlog get --max-bytes\`, or maxBytes in the SDK), or use a table`;
+  const message = `the lookup has used its budget of ${bytesMax} bytes in log "${log}", and the key may be in the rest: raise the budget (\`commitlog get KEY --log ${log} --max-bytes SIZE\`, or maxBytes in the SDK), or use a table`;
   return new ApiError('RESOURCE_EXHAUSTED', message, { metadata: { log, limit: bytesMax, problem: 'budget' } });
 }

@@ -73,7 +73,7 @@ export class PartitionerCheck {
     this.#warnedMs.set(id, nowMs);
     logger?.warn(
       { log: partitionedNameOf(log), partition: index, hash },
-      `a producer uses another partitioner than the log, so keys lose their order, and lookups miss them. ${settings[hash]}. To find such a key: commitlog get --all-partitions`,
+      `a producer uses another partitioner than the log, so keys lose their order, and lookups miss them. ${settings[hash]}. To find such a key: commitlog get KEY --log NAME --all-partitions`,
     );
   }
 }

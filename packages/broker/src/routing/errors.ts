@@ -24,7 +24,7 @@ export function toApiError(error: unknown): unknown {
   const values = { ...(cause !== undefined && { cause }) };
   switch (error.code) {
     case 'too-large': {
-      const advice = 'send smaller records, or raise the limit with `commitlog cluster record-limit`';
+      const advice = 'send smaller records, or raise the limit with `commitlog cluster record-limit SIZE`';
       return new ApiError('MESSAGE_TOO_LARGE', `${message}; ${advice}`, { ...values, metadata: { limit: expected } });
     }
     case 'not-leader':

@@ -136,7 +136,7 @@ export class DeadLetterLogs {
     const live = known.find(({ log }) => isLive(log));
     if (live !== undefined) return withType(live, source);
     if (known.length >= linksMax) {
-      const message = `"${source.name}" has ${linksMax} deleted dead-letter logs: remove them with \`commitlog log purge\``;
+      const message = `"${source.name}" has ${linksMax} deleted dead-letter logs: remove them with \`commitlog log purge NAME\``;
       throw new CatalogError('too-many-logs', message);
     }
     const { result, transaction } = await this.#creation(source);

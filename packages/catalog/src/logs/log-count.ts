@@ -160,7 +160,7 @@ export class LogCount {
   /** Continues a sentence about a limit. */
   get #remedy(): string {
     return this.#excess.bytes > 0
-      ? `, counting those of the ${this.#deleted.logs} deleted logs that exceed their budget: erase some with \`commitlog log purge\`, or wait until their 24 hours have passed`
+      ? `, counting those of the ${this.#deleted.logs} deleted logs that exceed their budget: erase some with \`commitlog log purge NAME\`, or wait until their 24 hours have passed`
       : ': delete logs that are no longer used';
   }
 

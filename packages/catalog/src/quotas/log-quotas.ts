@@ -1,6 +1,7 @@
 import type { SystemStore } from '@commitlog/cluster';
 import { newId } from '@commitlog/cluster/internal';
 import type { Clock, Random } from '@commitlog/runtime';
+import { shellWord } from '@commitlog/runtime/internal';
 import { CatalogError } from '../records/catalog-error.js';
 import { textOf } from '../records/catalog-records.js';
 import { matches, NameCounts } from './name-counts.js';
@@ -135,8 +136,8 @@ export class LogQuotas {
       if (added === 0 || used + added <= limit) continue;
       const deleted = this.#countedDeleted(pattern);
       const remedy =
-        deleted === 0 ? 'delete logs that are no longer used' : 'erase deleted logs with `commitlog log purge`';
-      const message = `the quota for "${pattern}" limits its logs and partitions to ${limit}, there are ${used}${deleted === 0 ? '' : ` (${deleted} of them deleted)`}, and this would add ${added}: ${remedy}, or raise it with \`commitlog quota set\``;
+        deleted === 0 ? 'delete logs that are no longer used' : 'erase deleted logs with `commitlog log purge NAME`';
+      const message = `the quota for "${pattern}" limits its logs and partitions to ${limit}, there are ${used}${deleted === 0 ? '' : ` (${deleted} of them deleted)`}, and this would add ${added}: ${remedy}, or raise it with \`commitlog quota set logs ${shellWord(pattern)} LIMIT\``;
       return new CatalogError('too-many-logs', message);
     }
     return undefined;

@@ -52,7 +52,7 @@ export function purgeCommand({ name, id }: Pick<CatalogLog, 'name' | 'id'>): str
 }
 
 export function halfRestored(log: Pick<CatalogLog, 'name' | 'id'>): CatalogError {
-  const message = `the restore of "${log.name}" is not finished, so the log cannot be undeleted: run \`commitlog log restore\` again, or erase it with ${purgeCommand(log)}`;
+  const message = `the restore of "${log.name}" is not finished, so the log cannot be undeleted: run the restore again, or erase it with ${purgeCommand(log)}`;
   return new CatalogError('invalid', message, { field: 'log' });
 }
 

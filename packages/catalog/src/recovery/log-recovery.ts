@@ -135,7 +135,7 @@ export class LogRecovery {
   async #owner(): Promise<StoredEntry> {
     const { store } = this.#with;
     if (this.#name === defaultLog) {
-      const message = `"${defaultLog}" holds the members of the cluster: if it has lost its quorum, use \`commitlog restore\``;
+      const message = `"${defaultLog}" holds the members of the cluster: if it has lost its quorum, use \`commitlog restore SOURCE DIR --node-id ID\``;
       throw new ApiError('FAILED_PRECONDITION', message);
     }
     const found = await findStored(store, this.#name, { isCurrent: true });

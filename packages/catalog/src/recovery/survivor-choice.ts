@@ -36,7 +36,7 @@ export function chooseSurvivor(name: string, findings: readonly Finding[]): Cand
   const survivor = running.find(({ member }) => member.lastIndex > 0 && member.obstacle === '');
   if (survivor !== undefined) return survivor;
   const reasons = fencedAmong(findings).map(({ node, reason }) => ` On ${node}, ${reason}.`);
-  const message = `the log "${name}" has no replica to continue from.${reasons.join('')} Start a node that has one, or use \`commitlog restore\``;
+  const message = `the log "${name}" has no replica to continue from.${reasons.join('')} Start a node that has one, or use \`commitlog restore SOURCE DIR --node-id ID\``;
   throw new ApiError('FAILED_PRECONDITION', message);
 }
 

@@ -59,7 +59,7 @@ export class InSyncReplicas {
     const { groups } = survey;
     const behind = new Set(groups.flatMap(({ needed, outOfSync }) => (needed.includes(node) ? outOfSync : [])));
     if (behind.size === 0) return;
-    const message = `without "${node}", some logs would stop, because their replicas on ${[...behind].join(' and ')} are not in sync: \`commitlog cluster status\` names the cause. Repair that first, or use \`commitlog cluster remove --force\``;
+    const message = `without "${node}", some logs would stop, because their replicas on ${[...behind].join(' and ')} are not in sync: \`commitlog cluster status\` names the cause. Repair that first, or use \`commitlog cluster remove ${node} --force\``;
     throw new ApiError('FAILED_PRECONDITION', message, { metadata: { node } });
   }
 
@@ -73,7 +73,7 @@ export class InSyncReplicas {
     // Logs may have been created or deleted meanwhile.
     const left = await unconfirmedOn(node, report);
     if (![...awaited].some((group) => left.has(group))) return;
-    const message = `some logs may stop without "${node}", because no leader has confirmed that their other replicas are in sync. Try again when \`commitlog cluster status\` has confirmed them, or use \`commitlog cluster remove --force\``;
+    const message = `some logs may stop without "${node}", because no leader has confirmed that their other replicas are in sync. Try again when \`commitlog cluster status\` has confirmed them, or use \`commitlog cluster remove ${node} --force\``;
     throw new ApiError('FAILED_PRECONDITION', message, { metadata: { node } });
   }
 

@@ -172,6 +172,6 @@ function requireKnown(protocol: number, proofs: Proofs): void {
     return proof.protocolMax < protocol ? [`${node} runs an older release`] : [];
   });
   if (obstacles.length === 0) return;
-  const message = `cannot finalize the upgrade, because ${obstacles.join(' and ')}: start each node with the new release, or remove it with \`commitlog cluster remove\``;
+  const message = `cannot finalize the upgrade, because ${obstacles.join(' and ')}: start each node with the new release, or remove it with \`commitlog cluster remove NODE\``;
   throw new ApiError('FAILED_PRECONDITION', message);
 }

@@ -42,7 +42,7 @@ export class Removals {
 
   get limitUse(): LimitUse {
     const advice = (): string =>
-      'At the limit, no node can be removed. Revoke the certificates of some, and forget them with `commitlog cluster add`.';
+      'At the limit, no node can be removed. Revoke the certificates of some, and forget them with `commitlog cluster add NODE`.';
     return { what: 'removed nodes', used: this.removed.size, max: removedMax, advice };
   }
 

@@ -1,6 +1,7 @@
 import { type CommitHints, type MemberId, memberId } from '@commitlog/raft';
 import { Reserve } from '@commitlog/replicated-log';
 import { type Timer, Wakeup } from '@commitlog/runtime';
+import { shellArgument } from '@commitlog/runtime/internal';
 import type { Alarm } from '../alarms.js';
 import { type DataDirectory, newId, storageIdIn } from '../identity/data-directory.js';
 import { Generations, type GenerationsComponents } from '../identity/generations.js';
@@ -235,7 +236,7 @@ export class Quarantine {
   }
 
   get #advice(): string {
-    return `Run \`commitlog quarantine show ${this.#directory.path}\` on this node`;
+    return `Run \`commitlog quarantine show ${shellArgument(this.#directory.path)}\` on this node`;
   }
 
   /** Stores new findings, and carries out the decisions about those that are selected. */

@@ -1,5 +1,5 @@
+import { shellWord } from '@commitlog/runtime/internal';
 import { button, element } from './dom.js';
-import { shellWord } from './invisible.js';
 
 /** A command as a person types it in a shell. */
 export function commandText(...words: readonly string[]): string {

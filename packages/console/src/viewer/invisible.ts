@@ -21,12 +21,3 @@ export function visibleJson(value: object): string {
   const escaped = (unit: string): string => `\\u${hex(unit.charCodeAt(0), 4)}`;
   return JSON.stringify(value).replaceAll(invisible, (character) => character.split('').map(escaped).join(''));
 }
-
-/** One word for a shell, which passes on the same bytes. */
-export function shellWord(word: string): string {
-  if (/^[\w@%+=:,./-]+$/.test(word)) return word;
-  if (word.search(invisible) === -1) return `'${word.replaceAll("'", `'\\''`)}'`;
-  const escaped = (character: string): string =>
-    Array.from(new TextEncoder().encode(character), (byte) => `\\x${hex(byte, 2)}`).join('');
-  return `$'${word.replaceAll(/['\\]/g, '\\$&').replaceAll(invisible, escaped)}'`;
-}

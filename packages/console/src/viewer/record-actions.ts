@@ -1,9 +1,10 @@
+import { shellWord } from '@commitlog/runtime/internal';
 import type { LogAnswer } from '../answers.js';
 import type { Action, ActionCall } from './action.js';
 import { commandText } from './command.js';
 import { element } from './dom.js';
 import { placeField, requiredField, textField } from './fields.js';
-import { shellWord, visibleJson } from './invisible.js';
+import { visibleJson } from './invisible.js';
 import type { Filter } from './record-search.js';
 import { AccessError, type Parameters, RequestError, withLogId } from './server.js';
 import { countText, recordsText, sizeText } from './shown.js';

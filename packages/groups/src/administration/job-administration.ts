@@ -3,6 +3,7 @@ import { upgradeAdvice } from '@commitlog/api/peer';
 import type { Caller } from '@commitlog/broker';
 import { groupActions } from '@commitlog/broker/internal';
 import { replayGroupOf } from '@commitlog/record';
+import { shellArgument } from '@commitlog/runtime/internal';
 import type { GroupAccess } from '../logs/group-access.js';
 import type { LogIndex } from '../logs/log-index.js';
 import { matcherOf, mayConsume } from '../logs/selections.js';
@@ -59,7 +60,7 @@ export class JobAdministration {
     return this.#decide(request, operator, ({ offset, attempts, isSkipped }) => {
       if (!isSkipped) return { kind: 'retry', attempts, dueAtMs: 0 };
       // Its owner may be writing the letter already.
-      const message = `expected a waiting job at offset ${offset} of "${request.log}", found a skipped one: once it is a dead letter, use \`commitlog group replay ${request.group}\``;
+      const message = `expected a waiting job at offset ${offset} of "${request.log}", found a skipped one: once it is a dead letter, use \`commitlog group replay ${shellArgument(request.group)}\``;
       throw invalid('offset', message);
     });
   }
@@ -154,7 +155,7 @@ function requireWaiting(
   logs: readonly JobLog[],
   { group, log, offset }: { readonly group: string; readonly log: string; readonly offset: number },
 ): { readonly within: JobLog; readonly job: WaitingJob } {
-  const advice = `use a log and an offset that \`commitlog group jobs ${group}\` lists`;
+  const advice = `use a log and an offset that \`commitlog group jobs ${shellArgument(group)}\` lists`;
   if (logs.length === 0) {
     throw invalid(
       'log',
@@ -173,7 +174,7 @@ function requireWaiting(
 function requireNativeGroup({ name, kafka, record }: Group): void {
   if (kafka.size === 0 && record.kafkaUsedMs === undefined) return;
   throw unsupported(
-    `group "${name}" is used by Kafka clients, which store only offsets: stop them, and use \`commitlog group reset\``,
+    `group "${name}" is used by Kafka clients, which store only offsets: stop them, and use \`commitlog group reset --to OFFSET ${shellArgument(name)}\``,
   );
 }
 

@@ -70,7 +70,7 @@ export class ProgressRoom {
     }
     if (!hasRoom && !this.#isFull) {
       const message =
-        'the cluster has no room for the progress of consumers, so a handover may repeat records: delete unused groups with `commitlog group delete`';
+        'the cluster has no room for the progress of consumers, so a handover may repeat records: delete unused groups with `commitlog group delete GROUP`';
       logger.warn({}, message);
     }
     this.#isFull = !hasRoom;

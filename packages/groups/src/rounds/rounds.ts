@@ -178,7 +178,7 @@ export class Rounds {
   /** @internal */
   get limitUse(): LimitUse {
     const advice = (): string =>
-      'At the limit, no group can be created: find unused groups with `commitlog group list`, and delete them with `commitlog group delete`.';
+      'At the limit, no group can be created: find unused groups with `commitlog group list`, and delete them with `commitlog group delete GROUP`.';
     return {
       what: 'consumer groups and cursors',
       used: this.#count.estimate(idleRecountMs),

@@ -44,6 +44,6 @@ export function plainGrowth(group: string, sizes: readonly number[]): Growth {
 
 export function noRoom({ group, need }: Growth): ApiError {
   const refused = need === 'newGroup' ? 'cannot be created' : 'cannot store more cursors or members';
-  const message = `group "${group}" ${refused}, because the cluster has reached ${keysMax[need]} groups and cursors: find unused groups with \`commitlog group list\`, and delete them with \`commitlog group delete\``;
+  const message = `group "${group}" ${refused}, because the cluster has reached ${keysMax[need]} groups and cursors: find unused groups with \`commitlog group list\`, and delete them with \`commitlog group delete GROUP\``;
   return new ApiError('RESOURCE_EXHAUSTED', message, { metadata: { group } });
 }

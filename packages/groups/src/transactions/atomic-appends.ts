@@ -152,7 +152,7 @@ export class AtomicAppends {
     }
     const [bytes, limit] = [appends.reduce((sum, { batch }) => sum + batch.length, 0), this.#with.batchBytesMax()];
     if (bytes <= limit) return;
-    const message = `the transaction has ${bytes} bytes, and the cluster accepts at most ${limit}: send fewer or smaller records, or raise the limit with \`commitlog cluster record-limit\``;
+    const message = `the transaction has ${bytes} bytes, and the cluster accepts at most ${limit}: send fewer or smaller records, or raise the limit with \`commitlog cluster record-limit SIZE\``;
     throw new ApiError('MESSAGE_TOO_LARGE', message, { metadata: { limit } });
   }
 }

@@ -51,11 +51,13 @@ export class TransactionHealth {
     if (overdue.length > namedMax) sentences.push(`Other overdue transactions: ${overdue.length - namedMax}.`);
     if (overdue.some(({ outcome }) => outcome !== undefined)) {
       sentences.push(
-        'A log has not stored the outcome, so its readers wait. Start the nodes of the logs that have no quorum, or use `commitlog log recover` if they are lost.',
+        'A log has not stored the outcome, so its readers wait. Start the nodes of the logs that have no quorum, or use `commitlog log recover NAME` if they are lost.',
       );
     }
     if (overdue.some(({ outcome }) => outcome === undefined)) {
-      sentences.push('Check the clocks of the nodes, and end an open transaction with `commitlog transaction abort`.');
+      sentences.push(
+        'Check the clocks of the nodes, and end an open transaction with `commitlog transaction abort ID`.',
+      );
     }
     return [{ kind: 'transaction-overdue', message: sentences.join(' ') }];
   }

@@ -61,7 +61,9 @@ it('reports the use of the limit at once, and within a minute after deletions', 
 it('refuses a new group of either kind, and says what to do', async () => {
   const { groups, system, join, abandon } = await opened();
   const [first] = await abandon();
-  const message = expect.stringMatching(/^group "billing" cannot be created.* 40 groups.*`commitlog group delete`/);
+  const message = expect.stringMatching(
+    /^group "billing" cannot be created.* 40 groups.*`commitlog group delete GROUP`/,
+  );
   await expect(join('billing')).rejects.toMatchObject({ ...refused, message });
   const member = groups.member({ group: 'billing' });
   expect(await member.sync()).toMatchObject({ error: { message } });
