@@ -12,7 +12,7 @@ export interface AdminAddressOptions {
 export function withAdminAddress(command: Command): Command {
   return command.option(
     '--admin-addr <host:port>',
-    `the agent's setting admin-addr (default: COMMITLOG_ADMIN_ADDR, or ${addressDefault})`,
+    `the node's setting admin-addr (default: COMMITLOG_ADMIN_ADDR, or ${addressDefault})`,
     reachable,
   );
 }

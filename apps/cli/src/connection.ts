@@ -40,13 +40,13 @@ export function withConnection(command: Command): Command {
     .option('--context <name>', 'context to use (default: that of `commitlog context use`)')
     .option(
       '--servers <host:port,…>',
-      `servers of the cluster; one is enough (default: ${serversDefault})`,
+      `nodes of the cluster; one is enough (default: ${serversDefault})`,
       listOf(addresses),
     )
-    .option('--tls-ca <file>', 'CA certificates used to verify servers (PEM)')
+    .option('--tls-ca <file>', 'CA certificates used to verify nodes (PEM)')
     .option('--tls-cert <file>', 'client certificate (PEM)')
     .option('--tls-key <file>', 'private key of the client certificate (PEM)')
-    .option('--insecure', 'connect without TLS, to servers that run with --insecure')
+    .option('--insecure', 'connect without TLS, to nodes that run with --insecure')
     .option('--deadline <time>', `maximum time to wait for the cluster (default: ${deadlineDefault})`, duration)
     .addHelpText(
       'after',

@@ -56,6 +56,17 @@ export function quantityText(value: number, { base, named }: Units): string {
   return `${Number((value / unit).toFixed(1))} ${name}`;
 }
 
+/**
+ * A measured size, in powers of 1,024 like the sizes in the settings: `812 B`, `21.3 KiB`. For a
+ * limit that a user has set, {@link quantityText} keeps the unit in which it was written.
+ */
+export function sizeText(bytes: number): string {
+  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
+  // A value that would be rounded to 1024.0 becomes 1.0 of the next unit.
+  const power = units.findIndex((_, at) => bytes < 1023.95 * 1024 ** at || at === units.length - 1);
+  return power === 0 ? `${bytes} B` : `${(bytes / 1024 ** power).toFixed(1)} ${units[power]}`;
+}
+
 /** A whole quantity without rounding, as {@link parseQuantity} reads it: `30d`, `90s`. */
 export function exactText(value: number, { base, named }: Units): string {
   const [name, unit] = Object.entries(named).findLast(([, each]) => value >= each && value % each === 0) ?? [base, 1];

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { byteUnits, parseQuantity, quantityText, timeUnits } from '../src/quantity.js';
+import { byteUnits, parseQuantity, quantityText, sizeText, timeUnits } from '../src/quantity.js';
 
 const hour = 3_600_000;
 
@@ -39,4 +39,17 @@ it('writes quantities in the unit that fits', () => {
     '7 d',
   ]);
   expect([0, 2 ** 20, 100_000].map((bytes) => quantityText(bytes, byteUnits))).toEqual(['0 B', '1 MiB', '100 kB']);
+});
+
+it.each([
+  [0, '0 B'],
+  [1023, '1023 B'],
+  [1024, '1.0 KiB'],
+  [21_340, '20.8 KiB'],
+  [1_048_524, '1023.9 KiB'],
+  [1_048_525, '1.0 MiB'],
+  [5e9, '4.7 GiB'],
+  [2 ** 51, '2048.0 TiB'],
+])('shows a measured size of %d bytes as %s', (bytes, text) => {
+  expect(sizeText(bytes)).toBe(text);
 });

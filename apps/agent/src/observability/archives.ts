@@ -2,6 +2,7 @@ import { sumArchives } from '@commitlog/api';
 import { type ClusterArchive, isClaimOfMove } from '@commitlog/catalog/internal';
 import type { Alarm } from '@commitlog/cluster/internal';
 import type { ArchiveStatus } from '@commitlog/replicated-log';
+import { sizeText } from '@commitlog/runtime/internal';
 import type { Registry } from 'prom-client';
 import { ScrapedMetrics } from './scraped-metrics.js';
 
@@ -51,7 +52,7 @@ export function* archiveAlarms(archives: Archives): Generator<Alarm, void, undef
     const { log, problem } = behind.find((each) => each.problem !== undefined) ?? behind[0]!;
     const logs = behind.length === 1 ? `"${log}"` : `${behind.length} logs, such as "${log}",`;
     const cause = problem === undefined ? '' : ` The last attempt has failed: ${problem}.`;
-    const message = `${Math.ceil(sumArchives(behind).backlogBytes / 1e6)} MB of ${logs} wait for the archive.${cause} Watch the free disk space.`;
+    const message = `${sizeText(sumArchives(behind).backlogBytes)} of ${logs} wait for the archive.${cause} Watch the free disk space.`;
     yield { kind: 'archive-backlog', message, isWarning: true };
   }
   if (damaged.length > 0) {

@@ -1,5 +1,6 @@
 import type { Alarm } from '@commitlog/cluster/internal';
 import type { CarrierUsage, Housekeeper, JobCost, JobFailure, JobKind, ReplicatedLog } from '@commitlog/replicated-log';
+import { sizeText } from '@commitlog/runtime/internal';
 import type { Registry } from 'prom-client';
 import { ScrapedMetrics } from './scraped-metrics.js';
 
@@ -48,8 +49,7 @@ export function* backgroundAlarms(work: BackgroundWork): Generator<Alarm, void, 
   const usages = usagesOf(work);
   const blocked = usages.filter(({ missingBytes }) => missingBytes > 0);
   if (blocked.length > 0) {
-    const megabytes = (field: 'unusedBytes' | 'missingBytes'): number => Math.ceil(sumOf(blocked, field) / 1e6);
-    const message = `Its disk is too full to free ${megabytes('unusedBytes')} MB of removed records, because the other records in the same files must be copied first. Add ${megabytes('missingBytes')} MB of disk space.`;
+    const message = `Its disk is too full to free ${sizeText(sumOf(blocked, 'unusedBytes'))} of removed records, because the other records in the same files must be copied first. Add ${sizeText(sumOf(blocked, 'missingBytes'))} of disk space.`;
     yield { kind: 'cleaning-needs-space', message };
   }
   const failures = work.housekeeper.failures.filter(({ kind }) => !ofArchive.includes(kind));

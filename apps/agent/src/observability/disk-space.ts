@@ -2,7 +2,8 @@ import type { CatalogLog } from '@commitlog/broker';
 import { partitionedNameOf } from '@commitlog/broker/internal';
 import type { Alarm, AlarmLogging, AlarmWatch } from '@commitlog/cluster/internal';
 import type { DiskOutlook, ServedLog } from '@commitlog/replicated-log';
-import { type Clock, quantityText, type Units, visitInTurns } from '@commitlog/runtime';
+import { type Clock, visitInTurns } from '@commitlog/runtime';
+import { sizeText } from '@commitlog/runtime/internal';
 import type { Registry } from 'prom-client';
 import { ScrapedMetrics } from './scraped-metrics.js';
 
@@ -32,8 +33,6 @@ const rules: readonly ((outlook: DiskOutlook) => boolean)[] = [
 const namedMax = 3;
 /** Minimum time between two counts of all logs, of which a node may have 50,000. */
 const countEveryMs = 10_000;
-/** The units of `log list`. */
-const sizeUnits: Units = { base: 'B', named: { kB: 1e3, MB: 1e6, GB: 1e9, TB: 1e12 }, spellings: {} };
 
 /** Warns before the disk is full. */
 export class DiskSpaceWatch implements AlarmWatch {
@@ -130,8 +129,4 @@ function aboutLogs(sizes: ReadonlyMap<string, number>): string {
   const totalBytes = largest.reduce((sum, [, bytes]) => sum + bytes, 0);
   const named = largest.slice(0, namedMax).map(([name, bytes]) => `"${name}" (${sizeText(bytes)})`);
   return `Its logs take ${sizeText(totalBytes)}. The largest: ${named.join(', ')}.`;
-}
-
-function sizeText(bytes: number): string {
-  return quantityText(bytes, sizeUnits);
 }

@@ -32,8 +32,8 @@ it('counts the transfers, and the sizes of the logs that the node leads', async 
 });
 
 it.each([
-  ['archive-backlog', true, '1 MB of "orders"', archivesOf({ problem: 'denied' })],
-  ['archive-backlog', true, '5000 MB', archivesOf({ backlogBytes: 5e9 })],
+  ['archive-backlog', true, '5 B of "orders"', archivesOf({ problem: 'denied' })],
+  ['archive-backlog', true, '4.7 GiB', archivesOf({ backlogBytes: 5e9 })],
   ['archive-unreachable', true, 'denied', archivesOf({}, { unreachable: 'denied' })],
   ['archive-held', true, 'on a, b', archivesOf({}, { heldFor: ['a', 'b'] })],
   ['archive-damaged', false, 's3://a/1', archivesOf({}, { damaged: ['s3://a/1'] })],

@@ -53,7 +53,7 @@ test('asks for the space that all blocked carriers need, and reports a failure',
     keepsFailing: false,
   });
   expect(Array.from(backgroundAlarms(work), ({ message }) => message)).toEqual([
-    expect.stringMatching(/free 60 MB .* Add 5 MB of disk space/),
+    expect.stringMatching(/free 57\.2 MiB .* Add 4\.8 MiB of disk space/),
     expect.stringContaining('EIO'),
   ]);
 });

@@ -50,7 +50,7 @@ it('names the largest logs, and counts the partitions of a log together', async 
   const { watch } = watching({ tiny: 1, debug: 30e9, 'clicks/0': 20e9, 'clicks/1': 20e9, orders: 2e6 });
   await watch.observe(outlookOf(75, 25, 5 * hourMs));
   const message =
-    'Its disk is 75 % full, with 25 GB free, and will be full in about 5 h at the present rate. Its logs take 70 GB. The largest: "clicks" (40 GB), "debug" (30 GB), "orders" (2 MB). Add disk space, or limit the retention of large logs.';
+    'Its disk is 75 % full, with 23.3 GiB free, and will be full in about 5 h at the present rate. Its logs take 65.2 GiB. The largest: "clicks" (37.3 GiB), "debug" (27.9 GiB), "orders" (1.9 MiB). Add disk space, or limit the retention of large logs.';
   expect(watch.alarms()).toEqual([{ kind: 'low-disk-space', message, isWarning: true }]);
 });
 
@@ -60,10 +60,10 @@ it('counts the logs at most every 10 s', async () => {
   await watch.observe(outlookOf(8, 2));
   sizes.orders = 1e9;
   await watch.observe(outlookOf(9, 1));
-  expect(watch.alarms()[0]!.message).toMatch(/^Its disk is 90 % full, with 1 GB free. Its logs are empty/);
+  expect(watch.alarms()[0]!.message).toMatch(/^Its disk is 90 % full, with 953.7 MiB free. Its logs are empty/);
   clock.advance(10_000);
   await watch.observe(outlookOf(9, 1));
-  expect(watch.alarms()[0]!.message).toContain('"orders" (1 GB)');
+  expect(watch.alarms()[0]!.message).toContain('"orders" (953.7 MiB)');
 });
 
 it('writes one warning to the log, also if the use moves around a limit', async () => {

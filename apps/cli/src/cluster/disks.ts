@@ -1,5 +1,5 @@
 import type { adminV1 } from '@commitlog/api';
-import { size } from '../presentation/quantity.js';
+import { sizeText } from '@commitlog/runtime/internal';
 
 /** The file system of a node's data directory. */
 export interface NodeDisk {
@@ -20,5 +20,5 @@ export function disksOf(answers: ReadonlyMap<string, adminV1.GetClusterStatusRes
 /** A line of the status. The percentage is rounded up, as by `df`. */
 export function diskFact({ nodeId, usedBytes, freeBytes }: NodeDisk): readonly [name: string, value: string] {
   const percent = Math.ceil((100 * usedBytes) / Math.max(usedBytes + freeBytes, 1));
-  return ['disk', `${nodeId}: ${percent} % used, ${size(freeBytes)} free`];
+  return ['disk', `${nodeId}: ${percent} % used, ${sizeText(freeBytes)} free`];
 }

@@ -1,7 +1,8 @@
 import { replicasV1 } from '@commitlog/api';
+import { sizeText } from '@commitlog/runtime/internal';
 import { exitStatus } from '../errors.js';
 import type { Result } from '../invocation.js';
-import { count, range, size, some } from '../presentation/quantity.js';
+import { count, range, some } from '../presentation/quantity.js';
 
 interface Difference {
   readonly log: string;
@@ -80,8 +81,8 @@ export class VerifyReport {
 
   get progress(): string {
     const { logsDone, logsTotal, bytes, archiveBytes } = this.#last;
-    const archived = archiveBytes === undefined ? '' : `, and ${size(Number(archiveBytes))} of archives`;
-    return `comparing: ${count(logsDone)} of ${some(logsTotal, 'log')} done, ${size(Number(bytes))}${archived}`;
+    const archived = archiveBytes === undefined ? '' : `, and ${sizeText(Number(archiveBytes))} of archives`;
+    return `comparing: ${count(logsDone)} of ${some(logsTotal, 'log')} done, ${sizeText(Number(bytes))}${archived}`;
   }
 
   get status(): number {
@@ -102,7 +103,7 @@ export class VerifyReport {
       ...omissionLines(notCompared),
       ...(singleReplica.length > 0 ? [`only one replica, so nothing to compare: ${abridged(singleReplica)}`] : []),
       ...this.#archiveLines,
-      `compared ${some(records, 'record')} (${size(bytes)}) in ${some(logs, 'log')}: ${this.#verdict}`,
+      `compared ${some(records, 'record')} (${sizeText(bytes)}) in ${some(logs, 'log')}: ${this.#verdict}`,
     ];
     const json = { logs, records, bytes, differences, notCompared, singleReplica, ...this.#archiveJson };
     return { json: missingObjects.length === 0 ? json : { ...json, missingObjects }, text: `${lines.join('\n')}\n` };
@@ -121,7 +122,7 @@ export class VerifyReport {
     const { archiveBytes } = this.#last;
     const lines = [];
     if (archiveBytes !== undefined) {
-      lines.push(`intact in archives: ${some(this.#intactRecords, 'record')} (${size(Number(archiveBytes))})`);
+      lines.push(`intact in archives: ${some(this.#intactRecords, 'record')} (${sizeText(Number(archiveBytes))})`);
     }
     if (this.#unread.length === 0) return lines;
     const total = this.#unread.reduce((sum, { records }) => sum + records, 0);

@@ -1,3 +1,4 @@
+import { sizeText } from '@commitlog/runtime/internal';
 import type { Command } from 'commander';
 import { type BenchResult, type BenchSettings, bench, type What } from '../bench/bench.js';
 import { type Durability, durabilityOf } from '../bench/durability.js';
@@ -10,7 +11,7 @@ import { bytes, integer } from '../kinds.js';
 import { LocalCluster } from '../local-cluster/local-cluster.js';
 import { type LogClientOptions, withConnect, withLogFlags } from '../log-client.js';
 import { facts } from '../presentation/facts.js';
-import { count, size, some } from '../presentation/quantity.js';
+import { count, some } from '../presentation/quantity.js';
 import { numeric, table } from '../presentation/table.js';
 import { recordBytesMax } from '../records/limits.js';
 
@@ -159,7 +160,7 @@ function inWords(
     ['durability', durability.sentence],
     [
       'machine',
-      `${some(cores, 'core')} of ${cpu}, ${size(memoryBytes)}, ${system}, Node.js ${node}; shared with the client and other processes`,
+      `${some(cores, 'core')} of ${cpu}, ${sizeText(memoryBytes)}, ${system}, Node.js ${node}; shared with the client and other processes`,
     ],
     ...(result.verified === undefined ? [] : ([['verified', verdict(result.verified)]] as const)),
   ]);

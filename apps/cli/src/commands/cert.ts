@@ -227,7 +227,7 @@ function renewCommand(parent: Command, invocation: Invocation): void {
   const { world, pathOf, print } = invocation;
   parent
     .command('renew')
-    .description('replace certificates and private keys by new ones with the same names; running servers load them')
+    .description('replace certificates and private keys by new ones with the same names; running nodes load them')
     .argument('<file...>', 'certificates (PEM); the private key of NAME.crt is NAME.key')
     .option(...caDirOption)
     .option('--days <number>', `validity in days, at most ${daysMax}`, integer(1), 90)
@@ -263,7 +263,7 @@ function revokeCommand(parent: Command, invocation: Invocation): void {
   const { print } = invocation;
   parent
     .command('revoke')
-    .description('revoke certificates: servers that have the revocation list ca.crl refuse them')
+    .description('revoke certificates: nodes that have the revocation list ca.crl refuse them')
     .argument(
       '[certificate...]',
       'names of the holders, files (PEM) or serial numbers; without any, the revocation list is renewed for another 30 days',

@@ -22,7 +22,7 @@ const lineEveryMs = 10_000;
 
 const help = `
 Exit status: 0 if all replicas agree, 1 if some differ or archived records are missing or damaged,
-3 if some could not be compared or read. --deadline limits only the wait for a server.
+3 if some could not be compared or read. --deadline limits only the wait for a node.
 
 Examples:
   commitlog cluster verify

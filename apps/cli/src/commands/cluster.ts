@@ -47,7 +47,7 @@ export function clusterCommands(parent: Command, invocation: Invocation): Comman
   const cluster = parent
     .command('cluster')
     .helpCommand(false)
-    .description('inspect a running cluster and change its members');
+    .description('inspect a running cluster and change its nodes');
   warnOfMissingUnit(withConnection(cluster.command('status')), 'wait', invocation)
     .description('print the health of the cluster and how many nodes may fail; exit status 1 unless it is healthy')
     .addOption(
@@ -271,7 +271,7 @@ async function statusOf(admin: Admin) {
     ...(logs?.examples.length ? [['at risk', atRisk(logs)] as const] : []),
     ...disks.map(diskFact),
     ['change', isChanging ? 'of members, in progress' : 'none in progress'],
-    ['records', `up to ${count(recordBytesMax)} bytes`],
+    ['max record', `${count(recordBytesMax)} bytes`],
     ['protocol', `${protocol}${heldBack(upgradeHeldBackBy)}`],
     ...(pendingUpgrade ? pendingFacts(pendingUpgrade) : []),
     ['seen by', `${nodeId}, version ${version}`],

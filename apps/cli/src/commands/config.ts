@@ -20,17 +20,17 @@ export function configCommands(parent: Command, invocation: Invocation): void {
   const config = parent
     .command('config')
     .helpCommand(false)
-    .description("inspect an agent's configuration without running it");
+    .description("inspect a node's configuration without running it");
   agentSettings(config, 'show')
-    .description('show each setting of an agent and where it comes from')
+    .description('show each setting of a node and where it comes from')
     .action(async (args: string[]) => {
       const { shown, warnings } = await read(args, invocation);
       const rows = shown.map(({ path, value, origin }) => [path, value, origin]);
-      const columns = ['setting', 'value', 'from'];
+      const columns = ['setting', 'value', 'source'];
       invocation.print({ json: { settings: shown, warnings }, lines: shown, text: table(columns, rows) });
     });
   agentSettings(config, 'validate')
-    .description("check an agent's settings and the files that they name, as a start does; changes nothing")
+    .description("check a node's settings and the files that they name, as a start does; changes nothing")
     .action((args: string[]) => validate(args, invocation));
 }
 

@@ -68,8 +68,8 @@ export function consumeCommand(parent: Command, invocation: Invocation): void {
       'after',
       `${footer}
 
-With --group, each log is printed by one member of the group, so several shells can share the work. The cluster stores how far each log
-was printed, and the next run continues there. --from applies to logs that the group has not read yet. The command waits for new records.
+With --group, each log is printed by one worker of the group, so several shells can share the work. The cluster stores a cursor for each
+log, and the next run continues there. --from applies to logs that the group has not read yet. The command waits for new records.
 
 Examples:
   commitlog consume

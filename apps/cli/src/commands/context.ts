@@ -51,7 +51,7 @@ export function contextCommands(parent: Command, invocation: Invocation): void {
         each.servers ?? '',
         each['tls-cert'] ?? 'no TLS',
       ]);
-      const columns = ['name', 'used', 'servers', 'certificate'];
+      const columns = ['name', 'state', 'servers', 'certificate'];
       const text =
         listed.length === 0
           ? 'there are no contexts: create one with `commitlog context add NAME --servers HOST:PORT`\n'
@@ -60,7 +60,7 @@ export function contextCommands(parent: Command, invocation: Invocation): void {
     });
   context
     .command('remove')
-    .description('remove a context; certificates and servers are not touched')
+    .description('remove a context; certificates and nodes are not touched')
     .argument('<name>', 'a context that `commitlog context list` shows')
     .action(async (name: string) => {
       // A wrong name must not create the directory.

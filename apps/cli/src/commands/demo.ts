@@ -1,3 +1,4 @@
+import { sizeText } from '@commitlog/runtime/internal';
 import type { Command } from 'commander';
 import { offerContext } from '../contexts/context-file.js';
 import { type DemoAudience, type DemoOutcome, runDemo } from '../demo/demo.js';
@@ -9,7 +10,7 @@ import type { Invocation } from '../invocation.js';
 import { writeEnvironment } from '../local-cluster/environment-file.js';
 import type { LocalCluster } from '../local-cluster/local-cluster.js';
 import { whenAborted } from '../pause.js';
-import { count, duration, size, some } from '../presentation/quantity.js';
+import { count, duration, some } from '../presentation/quantity.js';
 import { table } from '../presentation/table.js';
 
 interface DemoOptions {
@@ -27,7 +28,7 @@ export function demoCommand(parent: Command, invocation: Invocation): void {
     .addHelpText(
       'after',
       `
-The demo starts three agents with TLS and access control, appends the text line by line, reads it from a follower and compares,
+The demo starts three nodes with TLS and access control, appends the text line by line, reads it from a follower and compares,
 kills the leader (SIGKILL) during appends, and counts lost and duplicated records. It uses loopback ports and a temporary directory,
 which it removes at the end.
 
@@ -129,7 +130,7 @@ class Story implements DemoAudience {
     const { source, bytes } = this.#text;
     this.#say(
       'appended',
-      `${source}: ${some(lines, 'line')}, ${size(bytes)}, stored by at least 2 of 3 nodes in ${duration(ms)}`,
+      `${source}: ${some(lines, 'line')}, ${sizeText(bytes)}, stored by at least 2 of 3 nodes in ${duration(ms)}`,
     );
   };
 

@@ -24,15 +24,15 @@ interface DevOptions {
 export function devCommand(parent: Command, invocation: Invocation): void {
   parent
     .command('dev')
-    .description('run one server without certificates, for development on this machine')
+    .description('run one node without certificates, for development on this machine')
     .option('--data-dir <dir>', 'directory for the data, which is kept', nonEmpty, 'commitlog-dev')
-    .option('--port <number>', 'port of the server', portNumber, portDefault)
+    .option('--port <number>', 'port of the node', portNumber, portDefault)
     .option('--no-kafka-auto-create', 'do not create a topic when a Kafka client first uses it')
     .option('--kafka-partitions <number>', 'number of partitions of a new topic', partitionCount, 1)
     .addHelpText(
       'after',
       `
-The server listens on 127.0.0.1 and runs until Ctrl-C. The next start continues with the same data. It has no TLS and no access
+The node listens on 127.0.0.1 and runs until Ctrl-C. The next start continues with the same data. It has no TLS and no access
 control: every program on this machine can read and change its data. Records are on one disk only. To run a real cluster, see
 docs/start.md, in a clone or in node_modules/commitlog.
 

@@ -22,12 +22,12 @@ export function getCommand(parent: Command, invocation: Invocation): void {
     .argument('<key>', 'the key, as text')
     .option('--base64', 'the key is given in base64, as in keyBase64 of consume')
     .option('--all-partitions', 'also search where another partitioner may have written the key')
-    .option('--max-bytes <size>', 'how much of a partition the server may read, up to 4GiB (default: 256MiB)', bytes)
+    .option('--max-bytes <size>', 'how much of a partition the node may read, up to 4GiB (default: 256MiB)', bytes)
     .addOption(delimiterOption('text after the value'))
     .addHelpText(
       'after',
       `
-The server reads the key's partition from its end. The exit status is 1 if the key is missing or deleted, and 4 if --max-bytes was not enough.
+The node reads the key's partition from its end. The exit status is 1 if the key is missing or deleted, and 4 if --max-bytes was not enough.
 With --json, the output is the record { log, offset, term, timeMs, producerTimeMs, key, headers, value }.
 If a trim may have removed a newer value from a log that has grown, the command warns, and the record has mayBeOutdated.
 

@@ -33,7 +33,7 @@ export function groupCommands(parent: Command, invocation: Invocation): void {
   const group = parent
     .command('group')
     .helpCommand(false)
-    .description('inspect consumer groups and their jobs, and move them to other offsets');
+    .description('inspect consumer groups and their jobs, and move their cursors');
   withConnection(group.command('list'))
     .description('list the consumer groups that you may join or manage')
     .argument('[prefix]', 'only groups whose names begin with this text')
@@ -45,14 +45,14 @@ export function groupCommands(parent: Command, invocation: Invocation): void {
       }),
     );
   withConnection(group.command('describe'))
-    .description('print the members of a group, and how far it is in each log')
+    .description('print the workers of a group, and its cursor and lag in each log')
     .argument('<name>', 'name of the group', nonEmpty)
     .action((name: string, options: ConnectionOptions) =>
       withRequests(options, invocation, async ({ groups }) => printDetails(await groups.describe(name), invocation)),
     );
   jobCommands(group, invocation);
   withConnection(group.command('reset'))
-    .description('move a group to another place in its logs; running members continue there, too')
+    .description('move the cursors of a group; running workers continue there, too')
     .argument('<name>', 'name of the group', nonEmpty)
     .requiredOption(
       '--to <place>',
@@ -86,7 +86,7 @@ export function groupCommands(parent: Command, invocation: Invocation): void {
       'after',
       `
 Dead letters are the records that a group could not process. Only this group gets them again, and they are pending until it has
-processed them. If its members run an earlier release, they are appended as with --to-source. The dead letters stay in their log, and
+processed them. If its workers run an earlier release, they are appended as with --to-source. The dead letters stay in their log, and
 the group NAME.replay stores which ones are done.
 
 Example:
@@ -98,7 +98,7 @@ Example:
       ),
     );
   withConnection(group.command('delete'))
-    .description('delete a group with its cursors, after you have typed its name; its members must be stopped')
+    .description('delete a group with its cursors, after you have typed its name; its workers must be stopped')
     .argument('<name>', 'name of the group', nonEmpty)
     .option('-y, --yes', 'delete the group without asking')
     .action(async (name: string, { yes = false, ...options }: DeleteOptions) => {
@@ -115,7 +115,7 @@ function printList(found: readonly GroupSummary[], { print }: Invocation): void 
     return { group: name, members: memberCount, logs: logCount, created: moment(createTimeMs) };
   });
   const rows = lines.map(({ group, members, logs, created }) => [group, count(members), count(logs), created]);
-  const columns = ['group', numeric('members'), numeric('logs'), 'created'];
+  const columns = ['group', numeric('workers'), numeric('logs'), 'created'];
   print({ json: { groups: lines }, lines, text: lines.length === 0 ? 'no groups\n' : table(columns, rows) });
 }
 
@@ -124,12 +124,12 @@ function obstaclesOf({ name, members, logs }: Pick<GroupDetails, 'name' | 'membe
   const lines: string[] = [];
   for (const { id, silentMs } of members) {
     if (silentMs === undefined) continue;
-    lines.push(`member ${id.slice(0, shownIdLength)} has been silent for ${delay(silentMs)}: it is blocked or cut off`);
+    lines.push(`worker ${id.slice(0, shownIdLength)} has been silent for ${delay(silentMs)}: it is blocked or cut off`);
   }
   for (const { log, slowHandler: slow, deaths, unreadAncestor } of logs) {
     if (unreadAncestor)
       lines.push(
-        `"${log}" waits for "${unreadAncestor}", which no member reads. Read it too, or skip its records: commitlog group reset ${shellWord(name)} --log ${unreadAncestor} --to end`,
+        `"${log}" waits for "${unreadAncestor}", which no worker reads. Read it too, or skip its records: commitlog group reset ${shellWord(name)} --log ${unreadAncestor} --to end`,
       );
     if (slow)
       lines.push(`the handler for offset ${slow.offset} of "${log}" has been running for ${delay(slow.runningMs)}`);
@@ -150,12 +150,12 @@ function printDetails(
   const deadLetters = logs.reduce((sum, each) => sum + (each.deadLetters ?? 0), 0);
   const hasLetters = logs.some(({ deadLetterLog }) => deadLetterLog !== undefined);
   const membersTable = table(
-    ['member', 'host', 'subject', numeric('has'), 'of'],
+    ['worker', 'host', 'subject', numeric('logs'), 'subscribed to'],
     members.map(({ id, host, subject, assigned, logs: patterns }) => [
       id.slice(0, shownIdLength),
       host || '-',
       subject || '-',
-      some(assigned, 'log'),
+      count(assigned),
       patterns.join(', '),
     ]),
   );
@@ -165,10 +165,10 @@ function printDetails(
       numeric('cursor'),
       numeric('end'),
       numeric('lag'),
-      numeric('behind'),
+      numeric('time behind'),
       numeric('unfinished'),
       ...(hasLetters ? [numeric('dead letters')] : []),
-      'member',
+      'worker',
     ],
     logs.map((log) => [
       log.log,
@@ -183,7 +183,7 @@ function printDetails(
   );
   const remembered = [...new Set(subscriptions.flatMap(({ patterns }) => patterns))];
   const sentence = [
-    `group "${name}": ${some(members.length, 'member')}, ${some(logs.length, 'log')}, ${isKnown ? '' : 'at least '}${some(unfinished, 'record')} to process`,
+    `group "${name}": ${some(members.length, 'worker')}, ${some(logs.length, 'log')}, ${isKnown ? '' : 'at least '}${some(unfinished, 'record')} to process`,
     ...(deadLetters === 0 ? [] : [some(deadLetters, 'pending dead letter')]),
     ...(skipped === 0 ? [] : [`retention removed ${some(skipped, 'record')} before they were processed`]),
   ].join('; ');
@@ -197,7 +197,7 @@ function printDetails(
       sentence,
       '\n',
       ...(members.length === 0 && remembered.some((pattern) => pattern.endsWith('*'))
-        ? [`its members have read ${remembered.join(', ')}\n`]
+        ? [`its workers have read ${remembered.join(', ')}\n`]
         : []),
       ...(members.length === 0 && expires
         ? ['only Kafka clients have used it, so it is deleted after 7 days without use\n']
@@ -229,7 +229,7 @@ function printMoved(
     oldCursor === undefined ? '-' : count(oldCursor),
     count(newCursor),
   ]);
-  const columns = ['log', numeric('from'), numeric('to')];
+  const columns = ['log', numeric('old cursor'), numeric('new cursor')];
   const what = dryRun ? `would move group "${name}"` : `moved group "${name}"`;
   const text =
     moved.length === 0

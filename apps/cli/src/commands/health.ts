@@ -5,8 +5,8 @@ import type { Invocation } from '../invocation.js';
 
 export function healthCommand(parent: Command, invocation: Invocation): void {
   withAdminAddress(parent.command('health'))
-    .description('check whether the agent on this machine is healthy, for example as the health check of a container')
-    .addHelpText('after', '\nThe exit status is 0 if the agent is healthy, and 1 if not.')
+    .description('check whether the node on this machine is healthy, for example as the health check of a container')
+    .addHelpText('after', '\nThe exit status is 0 if the node is healthy, and 1 if not.')
     .action(async (options: AdminAddressOptions) => {
       const { world, print } = invocation;
       const adminAddr = adminAddressOf(options, world);

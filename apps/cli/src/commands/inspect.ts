@@ -18,7 +18,7 @@ export function inspectCommand(parent: Command, { world, pathOf, print }: Invoca
   parent
     .command('inspect')
     .description('print the segments, state and files of a log on disk, without reading its records; changes nothing')
-    .argument('<dir>', 'directory of a log, or data directory of an agent; the agent must be stopped')
+    .argument('<dir>', 'directory of a log, or data directory of a node; the node must be stopped')
     .action(async (named: string) => {
       const dir = await logDirectoryIn(pathOf(named), world);
       const { journal, loss } = await journalOf(dir, world);

@@ -96,7 +96,7 @@ async function list(options: ConnectionOptions, invocation: Invocation): Promise
       nodeIds.join(', '),
       sealingNodeIds.join(', ') || '-',
     ]);
-    const columns = ['key', 'on nodes', 'encrypting nodes'];
+    const columns = ['key', 'installed on', 'used by'];
     invocation.print({ json: { keys, unreachableNodeIds }, lines: keys, text: table(columns, rows) });
     tellUnreachable(unreachableNodeIds, invocation);
     tellApart(keys, invocation);

@@ -1,5 +1,6 @@
 import { type adminV1, blockingText, decodeBlocking, offsetOutOfRange, sumArchives, trimBlocked } from '@commitlog/api';
 import { mapAtOnce } from '@commitlog/runtime';
+import { sizeText } from '@commitlog/runtime/internal';
 import type { Command } from 'commander';
 import type { Admin } from '../cluster/admin.js';
 import { confirmName } from '../confirmation.js';
@@ -11,7 +12,7 @@ import { withRequests } from '../log-client.js';
 import { findPartitioned, mayBePartitioned, partitionNames } from '../log-lists.js';
 import { awaitChange } from '../pause.js';
 import { facts } from '../presentation/facts.js';
-import { count, moment, range, size, some } from '../presentation/quantity.js';
+import { count, moment, range, some } from '../presentation/quantity.js';
 import { numeric, table } from '../presentation/table.js';
 import { withAdmin, withAdminChange } from './cluster.js';
 import { warnOfOutdatedValues } from './outdated-values.js';
@@ -62,18 +63,27 @@ function printInfo(info: Info, invocation: Invocation): void {
       'records',
       records === 0
         ? `none; the next offset is ${count(end)}`
-        : `${atMost(info)}${count(records)}, offsets ${range(start, end - 1)}`,
+        : `${atMost(info)}${count(records)}, ${offsetsText(start, end)}`,
     ],
     ...(info.blockedBy
       ? [['stable end', `${count(info.blockedBy.firstOffset)}: ${blockingText(info.blockedBy)}`] as const]
       : []),
     ['appended', appendedText(info)],
     ['batches', `committed up to index ${count(info.commitIndex)}, from ${count(info.startIndex)} on`],
-    ['on disk', `${size(info.bytes)} in ${some(info.segments, 'segment')}`],
+    ['on disk', onDiskText(info)],
     ...archiveFacts(info),
     ['producers', count(info.producers)],
   ]);
   invocation.print({ json: info, text: told });
+}
+
+function offsetsText(start: number, end: number): string {
+  return `${end - start === 1 ? 'offset' : 'offsets'} ${range(start, end - 1)}`;
+}
+
+/** A small log has no segments, because it shares those of its carrier. */
+function onDiskText({ bytes, segments }: Info): string {
+  return segments === 0 ? sizeText(bytes) : `${sizeText(bytes)} in ${some(segments, 'segment')}`;
 }
 
 function appendedText({ firstAppend, lastAppend, records, archive }: Info): string {
@@ -86,8 +96,8 @@ function archiveFacts({ start, archive }: Info): readonly (readonly [string, str
   if (archive === undefined) return [];
   const { bytes, end, backlogBytes, problem } = archive;
   return [
-    ['archived', end > start ? `${size(bytes)}, offsets ${range(start, end - 1)}` : 'nothing'],
-    ['backlog', backlogBytes > 0 ? `${size(backlogBytes)} to archive` : 'none'],
+    ['archived', end > start ? `${sizeText(bytes)}, ${offsetsText(start, end)}` : 'nothing'],
+    ['backlog', backlogBytes > 0 ? `${sizeText(backlogBytes)} to archive` : 'none'],
     ...(problem === undefined ? [] : [['problem', problem] as const]),
   ];
 }
@@ -106,13 +116,13 @@ function printPartitions(log: string, partitions: readonly Info[], { print }: In
   const rows = partitions.map((each) => [
     each.log,
     ...[each.records, each.start, each.end].map(count),
-    size(each.bytes),
-    ...(archive ? [size(each.archive?.bytes ?? 0), size(each.archive?.backlogBytes ?? 0)] : []),
+    sizeText(each.bytes),
+    ...(archive ? [sizeText(each.archive?.bytes ?? 0), sizeText(each.archive?.backlogBytes ?? 0)] : []),
     each.lastAppend ?? 'never',
   ]);
   const isCompacted = partitions.some((each) => each.isCompacted);
-  const sentence = `"${log}" has ${atMost({ isCompacted })}${some(records, 'record')} in ${some(partitions.length, 'partition')}, ${size(bytes)} on disk`;
-  const archived = archive ? ` and ${size(archive.bytes)} archived` : '';
+  const sentence = `"${log}" has ${atMost({ isCompacted })}${some(records, 'record')} in ${some(partitions.length, 'partition')}, ${sizeText(bytes)} on disk`;
+  const archived = archive ? ` and ${sizeText(archive.bytes)} archived` : '';
   const failing = partitions.find((each) => each.archive?.problem !== undefined);
   const problem = failing ? `\nThe archive of ${failing.log} has a problem: ${failing.archive!.problem}` : '';
   const blocked = partitions.map((each) => (each.blockedBy ? `\nIn ${each.log}, ${blockingText(each.blockedBy)}` : ''));

@@ -219,7 +219,7 @@ Examples:
         .argParser(integer(1))
         .conflicts('compact'),
     )
-    .option('--unordered', "allow any higher number of partitions; consumers can then get a key's records out of order")
+    .option('--unordered', "allow any higher number of partitions; workers can then get a key's records out of order")
     .option('-y, --yes', 'change the log without asking')
     .addHelpText(
       'after',

@@ -17,7 +17,7 @@ const actions: Readonly<Record<QuarantineAction, string>> = {
   discard: 'move the data in quarantine to <dir>/set-aside, and copy it from the other nodes',
   accept: 'use the data in quarantine as it is; acknowledged records that it lacks may be lost',
 };
-const dirHelp = 'data directory of an agent, which may be running';
+const dirHelp = 'data directory of a node, which may be running';
 /** Maximum number of logs in a list for people. */
 const shownMax = 20;
 

@@ -1,11 +1,12 @@
 import type { Quota, QuotaKind, QuotaList } from '@commitlog/client';
+import { byteUnits, quantityText } from '@commitlog/runtime';
 import { Argument, type Command, InvalidArgumentError } from 'commander';
 import { type ConnectionOptions, withConnection } from '../connection.js';
 import type { Invocation } from '../invocation.js';
 import { bytes, integer, nonEmpty } from '../kinds.js';
 import { withChange, withRequests } from '../log-client.js';
 import { visible } from '../presentation/invisible.js';
-import { count, duration, size, some } from '../presentation/quantity.js';
+import { count, duration, some } from '../presentation/quantity.js';
 import { numeric, table } from '../presentation/table.js';
 
 const kinds: readonly QuotaKind[] = ['append', 'read', 'logs'];
@@ -78,18 +79,20 @@ function limitOf(kind: QuotaKind, text: string, command: Command): number {
 function sentenceOf({ kind, name, limit }: Quota): string {
   if (kind === 'logs') return `There may be ${some(limit, 'log')} that match "${name}".`;
   const who = name === '*' ? 'Each subject without its own quota' : `"${visible(name)}"`;
-  return `${who} may ${kind} ${size(limit)}/s on each node.`;
+  return `${who} may ${kind} ${quantityText(limit, byteUnits)}/s on each node.`;
 }
 
 function listText({ quotas, throttled, silentNodes }: QuotaList): string {
   if (quotas.length === 0) return 'There are no quotas.\n';
   const rows = quotas.map(({ kind, name, limit, used }) =>
-    used === undefined ? [kind, name, `${size(limit)}/s`, ''] : [kind, name, count(limit), count(used)],
+    used === undefined
+      ? [kind, name, `${quantityText(limit, byteUnits)}/s`, '']
+      : [kind, name, count(limit), count(used)],
   );
   const pauses = throttled.map(({ subject, kind, node, pauseMs }) => [subject, kind, node, duration(pauseMs)]);
-  const ofPauses = table(['SUBJECT', 'KIND', 'NODE', numeric('LAST PAUSE')], pauses);
+  const ofPauses = table(['subject', 'kind', 'node', numeric('last pause')], pauses);
   return [
-    table(['KIND', 'NAME', numeric('LIMIT'), numeric('USED')], rows),
+    table(['kind', 'name', numeric('limit'), numeric('used')], rows),
     pauses.length === 0 ? '' : `\nThrottled in the last 10 s:\n${ofPauses}`,
     silentNodes.length === 0 ? '' : `\nNo answer from ${silentNodes.join(', ')}, where others may be throttled.\n`,
   ].join('');

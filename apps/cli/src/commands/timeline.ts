@@ -1,10 +1,11 @@
 import { basename, dirname, extname, join } from 'node:path';
+import { sizeText } from '@commitlog/runtime/internal';
 import type { Command } from 'commander';
 import { type AdminAddressOptions, adminAddressOf, withAdminAddress } from '../admin-address.js';
 import { CommandError } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { nonEmpty } from '../kinds.js';
-import { count, size } from '../presentation/quantity.js';
+import { count } from '../presentation/quantity.js';
 import { readText, writeNew } from '../small-file.js';
 
 /** The page holds the trace as one string, and so does the browser. */
@@ -22,7 +23,7 @@ export function timelineCommand(parent: Command, { world, pathOf, print }: Invoc
       'draw a trace of Raft (docs/internals/trace.md) as an HTML page that any browser opens offline, or watch a log live',
     )
     .argument('[trace]', 'the trace: NDJSON, or saved from a node by curl -N http://…/trace')
-    .option('--log <name>', 'print the link to the live page of this log on the agent of this machine', nonEmpty)
+    .option('--log <name>', 'print the link to the live page of this log on the node on this machine', nonEmpty)
     .option('--out <file>', 'the page to create (default: the name of the trace with .html)')
     .option('--title <text>', 'title of the page (default: the name of the trace)')
     .addHelpText(
@@ -52,7 +53,7 @@ export function timelineCommand(parent: Command, { world, pathOf, print }: Invoc
       const bytes = Buffer.byteLength(page);
       print({
         json: { timeline: target, events: drawn, bytes, ...(tornLine !== null && { tornLine }) },
-        text: `${target}: ${count(drawn)} events, ${size(bytes)}; open it in a browser${tornWords(tornLine)}\n`,
+        text: `${target}: ${count(drawn)} events, ${sizeText(bytes)}; open it in a browser${tornWords(tornLine)}\n`,
       });
     });
 }

@@ -2,14 +2,14 @@ import { verifyBackup } from '@commitlog/backup';
 import { isDataDirectory, logDirectoryIn, verifyEach } from '@commitlog/backup/internal';
 import { type Finding, type Verification, type VerifySettings, verifyLog } from '@commitlog/log';
 import type { Files } from '@commitlog/runtime';
-import { shellWord } from '@commitlog/runtime/internal';
+import { shellWord, sizeText } from '@commitlog/runtime/internal';
 import type { Command } from 'commander';
 import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../backup/place-options.js';
 import { exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { journalOf, otherLogsIn } from '../log-directory.js';
 import { Progress } from '../presentation/progress.js';
-import { duration, range, size, some } from '../presentation/quantity.js';
+import { duration, range, some } from '../presentation/quantity.js';
 
 type OnProgress = NonNullable<VerifySettings['progress']>;
 
@@ -30,7 +30,7 @@ export function verifyCommand(parent: Command, invocation: Invocation): void {
     .description('check every byte of a log on disk, or of a backup; changes nothing')
     .argument(
       '<dir>',
-      'directory of a log or a backup, s3://BUCKET/PREFIX, or data directory of an agent; the agent must be stopped',
+      'directory of a log or a backup, s3://BUCKET/PREFIX, or data directory of a node; the node must be stopped',
     )
     .action(async (named: string, options: PlaceOptions) => {
       requireBucketForFlags([named], options);
@@ -84,7 +84,7 @@ async function damagedFiles(dir: string, components: { readonly files: Files }):
 
 function shown(bytes: number, allBytes: number): string {
   const percent = allBytes === 0 ? 100 : Math.floor((bytes / allBytes) * 100);
-  return `verifying: ${size(bytes)} of ${size(allBytes)}, ${percent} %`;
+  return `verifying: ${sizeText(bytes)} of ${sizeText(allBytes)}, ${percent} %`;
 }
 
 function inWords(
@@ -94,7 +94,7 @@ function inWords(
 ): string {
   const damage = findings.filter(({ severity }) => severity === 'damage');
   const notes = findings.filter(({ severity }) => severity === 'note');
-  const amount = `${some(read.segments, 'segment')}, ${some(read.batches, 'batch', 'batches')}, ${some(read.records, 'record')}, ${size(read.bytes)} in ${duration(ms)}`;
+  const amount = `${some(read.segments, 'segment')}, ${some(read.batches, 'batch', 'batches')}, ${some(read.records, 'record')}, ${sizeText(read.bytes)} in ${duration(ms)}`;
   return [
     isSound ? `sound: ${amount}; everything can be read as it was written\n` : `damaged: ${amount}\n`,
     ...damage.map((finding) => `damage  ${finding.file}: ${finding.message}\n`),

@@ -1,7 +1,6 @@
 import { type Files, hasErrorCode } from '@commitlog/runtime';
-import { shellWord } from '@commitlog/runtime/internal';
+import { shellWord, sizeText } from '@commitlog/runtime/internal';
 import { CommandError } from '../errors.js';
-import { size } from '../presentation/quantity.js';
 
 /** The text is held in memory, to compare it with what is read back. */
 const bytesMax = 64_000_000;
@@ -17,7 +16,7 @@ export async function readTextFile(path: string, { files }: { readonly files: Fi
     try {
       const bytes = await file.size();
       if (bytes > bytesMax) {
-        const message = `${path} has ${size(bytes)}: name a file of at most ${size(bytesMax)}, or use \`commitlog produce ${shellWord(path)} --log NAME\``;
+        const message = `${path} has ${sizeText(bytes)}: name a file of at most ${sizeText(bytesMax)}, or use \`commitlog produce ${shellWord(path)} --log NAME\``;
         throw new CommandError('wrong-file', message, { path });
       }
       const content = Buffer.alloc(bytes);

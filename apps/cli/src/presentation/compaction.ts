@@ -1,5 +1,6 @@
 import type { CompactionRun, CompactionStatus } from '@commitlog/client';
-import { count, moment, size, some } from './quantity.js';
+import { sizeText } from '@commitlog/runtime/internal';
+import { count, moment, some } from './quantity.js';
 
 /** The figures of one run, or their sums over partitions. */
 export type Gain = Omit<CompactionRun, 'timeMs' | 'durationMs'>;
@@ -18,13 +19,14 @@ export function gainOf(runs: readonly CompactionRun[]): Gain {
 
 /** Such as `kept 2 of 5 records, 180 B of 412 B`. Copies have headers, so a size may grow. */
 export function gainText({ recordsBefore, recordsAfter, bytesBefore, bytesAfter }: Gain): string {
-  const bytes = bytesAfter < bytesBefore ? `${size(bytesAfter)} of ${size(bytesBefore)}` : `in ${size(bytesAfter)}`;
+  const bytes =
+    bytesAfter < bytesBefore ? `${sizeText(bytesAfter)} of ${sizeText(bytesBefore)}` : `in ${sizeText(bytesAfter)}`;
   return `kept ${count(recordsAfter)} of ${some(recordsBefore, 'record')}, ${bytes}`;
 }
 
 /** Such as `copying, 3.0 MB of 4.0 MB`. */
 export function runningText({ phase, doneBytes, totalBytes }: NonNullable<CompactionStatus['running']>): string {
-  return phase === 'waiting' ? 'waiting for its turn' : `${phase}, ${size(doneBytes)} of ${size(totalBytes)}`;
+  return phase === 'waiting' ? 'waiting for its turn' : `${phase}, ${sizeText(doneBytes)} of ${sizeText(totalBytes)}`;
 }
 
 /** The state of a compacted log or partition. It is missing if the leader has not answered. */

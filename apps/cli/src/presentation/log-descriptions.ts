@@ -1,8 +1,10 @@
 import { partitionName } from '@commitlog/api';
 import type { LogDescription, LogDetails } from '@commitlog/client';
+import { byteUnits, quantityText } from '@commitlog/runtime';
+import { sizeText } from '@commitlog/runtime/internal';
 import { type CompactionOfLog, compactionFacts } from './compaction.js';
 import { facts } from './facts.js';
-import { age, count, moment, size, some } from './quantity.js';
+import { age, count, moment, some } from './quantity.js';
 import { numeric, table } from './table.js';
 
 /** Where a log or a partition is. */
@@ -46,7 +48,7 @@ export function described(log: LogDetails & Partial<Placement>, parts: readonly 
   return facts([
     ...(partitions === undefined ? replicaFacts(log) : partitionFacts(log, partitions)),
     ...topicFacts(log, parts),
-    ['type', contentType],
+    ['content type', contentType],
     ...(partitions === undefined ? [['ttl', ttl] as const] : []),
     ...(expireTimeMs === undefined ? [] : [['expires', moment(expireTimeMs)] as const]),
     ...(log.forks === undefined ? [] : [['forks', forksText(log)] as const]),
@@ -87,7 +89,7 @@ function replicaFacts(log: LogDetails & Partial<Placement>): Facts {
     ['state', state === 'created' ? 'created; nothing was appended yet' : state],
     ['replicas', `${servers.join(', ') || 'none until the first append'}; ${replicas} wanted`],
     ...(servers.length > 0 ? [['in sync', inSync?.join(', ') ?? 'unknown'] as const] : []),
-    ['records', kept(log)],
+    ['retention', kept(log)],
   ];
 }
 
@@ -103,7 +105,7 @@ function partitionFacts(log: LogDetails, partitions: number): Facts {
     ...missing.map((index) => ['missing', `${partitionName(name, index)}: undelete it, or create it again`] as const),
     ['hash', `${hash}`],
     ['replicas', `${replicas} of each partition`],
-    ['records', kept(log)],
+    ['retention', kept(log)],
     ...different.map((each) => ['except', `${each.name}: ${some(each.replicas, 'replica')}, ${kept(each)}`] as const),
   ];
 }
@@ -128,7 +130,7 @@ export function kept({
   const { maxAgeMs, maxBytes } = retention;
   const limits = [
     ...(maxAgeMs === undefined ? [] : [`for ${age(maxAgeMs)}`]),
-    ...(maxBytes === undefined ? [] : [`up to ${size(maxBytes)}`]),
+    ...(maxBytes === undefined ? [] : [`up to ${quantityText(maxBytes, byteUnits)}`]),
   ];
   if (compaction !== undefined) return ['the newest of each key', ...limits].join(', ');
   const retained = limits.length === 0 ? 'all are kept' : `kept ${limits.join(', ')}`;
@@ -145,7 +147,7 @@ export function logTable(logs: readonly LogDescription[], time: 'created' | 'del
     log.restore === undefined ? log.state : 'restoring',
     ...(hasPartitions ? [log.partitions === undefined ? '-' : count(log.partitions)] : []),
     `${log.replicas}`,
-    log.bytes === undefined ? '-' : size(log.bytes),
+    log.bytes === undefined ? '-' : sizeText(log.bytes),
     kept(log),
     moment(log.deleteTimeMs ?? log.createTimeMs),
   ]);
@@ -155,7 +157,7 @@ export function logTable(logs: readonly LogDescription[], time: 'created' | 'del
     ...(hasPartitions ? [numeric('partitions')] : []),
     numeric('replicas'),
     numeric('size'),
-    'records',
+    'retention',
     time,
   ];
   return table(columns, rows);

@@ -8,14 +8,6 @@ export function some(value: number, one: string, many: string = `${one}s`): stri
   return `${count(value)} ${value === 1 ? one : many}`;
 }
 
-/** A number of bytes in powers of 1,000: `812 B`, `21.3 kB`, `1.2 GB`. */
-export function size(bytes: number): string {
-  const units = ['B', 'kB', 'MB', 'GB', 'TB'];
-  // A value that would be rounded to 1000.0 becomes 1.0 of the next unit.
-  const power = units.findIndex((_, at) => bytes < 999.95 * 1000 ** at || at === units.length - 1);
-  return power === 0 ? `${bytes} B` : `${(bytes / 1000 ** power).toFixed(1)} ${units[power]}`;
-}
-
 /** A duration: `0.4 ms`, `17 ms`, `2.3 s`. */
 export function duration(ms: number): string {
   if (ms >= 1000) return `${(ms / 1000).toFixed(1)} s`;

@@ -77,7 +77,7 @@ export class PartitionedInput implements InputReport {
       .map(([log, { lines }]) => [log, count(lines.appendedLines), count(lines.possibleLines)]);
     const hidden = this.#partitions.size - rows.length;
     const others = hidden === 0 ? '' : `and ${some(hidden, 'other partition')}. With --json, the error lists all.\n`;
-    const columns = ['partition', numeric(`has its records up to ${unit}`), numeric('perhaps up to')];
+    const columns = ['partition', numeric(`last acknowledged ${unit}`), numeric(`last sent ${unit}`)];
     return `${doubt}:\n${table(columns, rows)}${others}`;
   }
 

@@ -43,12 +43,12 @@ it('shows the space of each node, and warns with the largest log while it stays 
 
   usedBytes = 45e9;
 
-  const warning = /Warning of n2: Its disk is 90 % full, with 5 GB free\. .*The largest: "debug" \([\d.]+ kB\)/;
+  const warning = /Warning of n2: Its disk is 90 % full, with 4\.7 GiB free\. .*The largest: "debug" \([\d.]+ KiB\)/;
   await expect
     .poll(() => run(cluster, 'cluster status'), patience)
     .toMatchObject({ status: 0, out: expect.stringMatching(warning) });
   const { out } = await run(cluster, 'cluster status');
-  expect(out).toMatch(/^ {2}disk +n1: 20 % used, 40.0 GB free\n {2}disk +n2: 90 % used, 5.0 GB free$/m);
+  expect(out).toMatch(/^ {2}disk +n1: 20 % used, 37.3 GiB free\n {2}disk +n2: 90 % used, 4.7 GiB free$/m);
   const { disks } = JSON.parse((await run(cluster, 'cluster status --json')).out);
   expect(disks[1]).toEqual({ nodeId: 'n2', usedBytes: 45e9, freeBytes: 5e9 });
   const metrics = await (await fetch(`http://${cluster.agents.get('n2')!.adminAddress}/metrics`)).text();
@@ -70,7 +70,7 @@ it('lists logs by size, also those on other nodes and while a node is down', asy
   await expect.poll(names, patience).toEqual(['parts', 'wide', 'small', 'empty']);
   const { out } = await run(cluster, 'log list');
   expect(out).toMatch(/^ {2}empty .* 0 B /m);
-  expect(out).toMatch(/^ {2}parts .* \d{3}\.\d kB /m);
+  expect(out).toMatch(/^ {2}parts .* \d{3}\.\d KiB /m);
   const json = JSON.parse((await run(cluster, 'log list parts --json')).out) as Record<string, Listed[]>;
   expect(json.partitioned![0]!.bytes).toBe(json.logs!.reduce((sum, { bytes }) => sum + bytes!, 0));
 
@@ -78,7 +78,7 @@ it('lists logs by size, also those on other nodes and while a node is down', asy
   await run(cluster, 'log create unused');
   await run(cluster, 'log delete unused --yes');
   expect(await run(cluster, 'log list --deleted --sort size')).toMatchObject({
-    out: expect.stringMatching(/^ {2}small .* \d+\.\d kB .*\n {2}unused .* 0 B /m),
+    out: expect.stringMatching(/^ {2}small .* \d+\.\d KiB .*\n {2}unused .* 0 B /m),
     err: '',
   });
 

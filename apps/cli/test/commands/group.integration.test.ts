@@ -30,7 +30,7 @@ it('a group continues where it is, and can be moved and deleted', async () => {
 
   const described = await run('group', 'describe', 'billing');
   expect(described).toMatchObject({ status: 0, err: '' });
-  expect(described.out).toContain('group "billing": 0 members, 2 logs, 0 records to process');
+  expect(described.out).toContain('group "billing": 0 workers, 2 logs, 0 records to process');
   const dryRun = await run('group', 'reset', 'billing', '--to', '1', '--log', 'orders/1', '--dry-run', '--json');
   expect(lastLine(dryRun.out).logs).toEqual([{ log: 'orders/1', oldCursor: 2, newCursor: 1, repeated: 1 }]);
   expect(await consumed(...billing)).toEqual([]);

@@ -22,7 +22,7 @@ it('erases one key, and says what stays', async () => {
   );
   expect((await run('tail --log customers')).out).toMatch(/^2 .* bob {2}3\n3 .* ada {2}\(tombstone\)\n$/);
   expect((await run('log describe customers')).out).toMatch(
-    /records +the newest of each key\n.*\n +last run .*kept 2 of 4/,
+    /retention +the newest of each key\n.*\n +last run .*kept 2 of 4/,
   );
   expect((await run('log info customers')).out).toMatch(/records +at most 4, offsets 0 to 3/);
 

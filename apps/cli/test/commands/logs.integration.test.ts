@@ -25,9 +25,9 @@ it('a newcomer creates a log, uses it, deletes it and brings it back', async () 
   expect((await run(['produce', '--log', 'orders'], input('tea\n'))).status).toBe(0);
   expect((await run(['consume', '--log', 'orders'])).out).toBe('tea\n');
   expect((await run(['log', 'describe', 'orders'])).out).toMatch(
-    /^ {2}replicas +n1; 1 wanted\n {2}in sync +n1\n {2}records +kept for 30 d$/m,
+    /^ {2}replicas +n1; 1 wanted\n {2}in sync +n1\n {2}retention +kept for 30 d$/m,
   );
-  expect((await run(['log', 'info', 'orders'])).out).toMatch(/^ {2}records +1, offsets 0$/m);
+  expect((await run(['log', 'info', 'orders'])).out).toMatch(/^ {2}records +1, offset 0$/m);
   const { logs } = lastLine((await run(['log', 'list', '--json'])).out) as { logs: { name: string }[] };
   expect(logs.map(({ name }) => name)).toEqual(['default', 'orders']);
 
@@ -51,9 +51,9 @@ it('a newcomer creates a log, uses it, deletes it and brings it back', async () 
 it('a change keeps the settings that it does not name', async () => {
   await run(['log', 'create', 'audit', '--replicas', '1', '--retention', '7d', '--max-bytes', '1GB']);
   expect((await run(['log', 'change', 'audit', '--retention', '12h'])).out).toBe(
-    'changed the log "audit": 1 replica, kept for 12 h, up to 1.0 GB\n',
+    'changed the log "audit": 1 replica, kept for 12 h, up to 1 GB\n',
   );
-  expect((await run(['log', 'change', 'audit', '--retention', 'unlimited'])).out).toContain('kept up to 1.0 GB');
+  expect((await run(['log', 'change', 'audit', '--retention', 'unlimited'])).out).toContain('kept up to 1 GB');
   // Creating it again succeeds, unless other settings are asked for.
   expect(await run(['log', 'create', 'audit'])).toMatchObject({ status: 0 });
   expect(await run(['log', 'create', 'audit', '--replicas', '3'])).toMatchObject({ status: 4 });
@@ -62,7 +62,7 @@ it('a change keeps the settings that it does not name', async () => {
 it('concurrent changes of different limits both take effect', async () => {
   await run(['log', 'create', 'raised', '--replicas', '1', '--retention', '7d', '--max-bytes', '1GB']);
   await Promise.all(['--retention=30d', '--max-bytes=2GB'].map((limit) => run(['log', 'change', 'raised', limit])));
-  expect((await run(['log', 'describe', 'raised'])).out).toContain('kept for 30 d, up to 2.0 GB');
+  expect((await run(['log', 'describe', 'raised'])).out).toContain('kept for 30 d, up to 2 GB');
 });
 
 it('a change without settings says that nothing was changed', async () => {
@@ -85,9 +85,9 @@ it('a log has the type and the time to live that its creator has chosen', async 
   const create = ['log', 'create', 'chat/42', '--replicas', '1', '--content-type', 'application/json'];
   expect(await run([...create, '--ttl', '7d'])).toMatchObject({ status: 0, err: '' });
   const described = (await run(['log', 'describe', 'chat/42'])).out;
-  expect(described).toMatch(/^ {2}type +application\/json\n {2}ttl +7 d without/m);
+  expect(described).toMatch(/^ {2}content type +application\/json\n {2}ttl +7 d without/m);
   expect((await run(['log', 'describe', 'default'])).out).toMatch(
-    /^ {2}type +application\/octet-stream\n {2}ttl +none$/m,
+    /^ {2}content type +application\/octet-stream\n {2}ttl +none$/m,
   );
   expect(await run(['produce', '--log', 'chat/42'], input('no JSON\n'))).toMatchObject({
     err: expect.stringContaining('JSON'),

@@ -20,7 +20,7 @@ it('an intact log has exit status 0', async () => {
   const dir = await someLog();
   const { status, out, err } = await commitlog(['log', 'verify', dir]);
   expect(out).toMatch(
-    /^sound: 4 segments, 129 batches, 129 records, [\d.]+ kB in .*; everything can be read as it was written\n$/,
+    /^sound: 4 segments, 129 batches, 129 records, [\d.]+ KiB in .*; everything can be read as it was written\n$/,
   );
   expect({ status, err }).toEqual({ status: 0, err: '' });
 });

@@ -1,19 +1,5 @@
 import { expect, it } from 'vitest';
-import { count, delay, duration, moment, range, size, some } from '../../src/presentation/quantity.js';
-
-it.each([
-  [0, '0 B'],
-  [999, '999 B'],
-  [1000, '1.0 kB'],
-  [21_340, '21.3 kB'],
-  [999_949, '999.9 kB'],
-  [999_950, '1.0 MB'],
-  [1_048_576, '1.0 MB'],
-  [5e9, '5.0 GB'],
-  [2e16, '20000.0 TB'],
-])('%d bytes are %s', (bytes, words) => {
-  expect(size(bytes)).toBe(words);
-});
+import { count, delay, duration, moment, range, some } from '../../src/presentation/quantity.js';
 
 it('formats numbers for people', () => {
   expect(count(1_048_576)).toBe('1,048,576');

@@ -12,7 +12,7 @@ export function resetGroup(group: string): Action {
   const log = element('input', { placeholder: 'all logs of the group', autocomplete: 'off' });
   return {
     name: 'reset-group',
-    title: `Reset offsets of ${group}`,
+    title: `Reset the cursors of ${group}`,
     subject: group,
     fields: [
       placeField('to', 'Reset to', ['start', 'end', 'offset', 'time']),
@@ -26,11 +26,11 @@ export function resetGroup(group: string): Action {
         return `${name} ${from === undefined ? '' : `from ${countText(from)} `}to ${countText(to)}`;
       });
       const others = logs.length > namedMax ? `, and ${countText(logs.length - namedMax)} other logs` : '';
-      return `Offsets will be reset: ${moves.join(', ')}${others}.${repeatedText(logs)}`;
+      return `Cursors will be reset: ${moves.join(', ')}${others}.${repeatedText(logs)}`;
     },
     run: async ({ parameters, server, signal }) => {
       const { logs } = await server.act('reset-group', parameters, signal);
-      return `Reset the offsets of ${group} in ${logs.length === 1 ? '1 log' : `${countText(logs.length)} logs`}.`;
+      return `Reset the cursors of ${group} in ${logs.length === 1 ? '1 log' : `${countText(logs.length)} logs`}.`;
     },
   };
 }
@@ -44,9 +44,9 @@ export function deleteGroup(group: string): Action {
     warning: async ({ server, signal }) => {
       const { logs, members, next } = await server.get('group', { group }, signal);
       if (members.length > 0)
-        throw new Error(`The group has ${countText(members.length, 'member')}. Stop its consumers first.`);
+        throw new Error(`The group has ${countText(members.length, 'worker')}. Stop its workers first.`);
       const where = `${next === '' ? '' : 'more than '}${countText(logs.length, 'log')}`;
-      return `The group's committed offsets in ${where} will be permanently deleted. The records stay, and a new group with this name may process them again.`;
+      return `The group's cursors in ${where} will be permanently deleted. The records stay, and a new group with this name may process them again.`;
     },
     run: async ({ parameters, server, signal }) => {
       await server.act('delete-group', parameters, signal);
@@ -63,7 +63,7 @@ export function replayGroup(group: string): Action {
     subject: group,
     label: 'Replay',
     warning: async () =>
-      `Each dead letter will be redelivered to ${group} once. If its members run an older release, the records are appended to their source logs instead, so other groups also receive them again.`,
+      `Each dead letter will be redelivered to ${group} once. If its workers run an older release, the records are appended to their source logs instead, so other groups also receive them again.`,
     run: async ({ parameters, server, signal, onProgress }) => {
       let replayed = 0;
       let skipped = 0;

@@ -27,7 +27,7 @@ export class GroupView implements View {
     [
       'Log',
       'Assigned to',
-      { number: 'Committed offset' },
+      { number: 'Cursor' },
       { number: 'Unfinished jobs' },
       { trend: 'Lag' },
       { number: 'Pending dead letters' },
@@ -36,7 +36,7 @@ export class GroupView implements View {
   );
   readonly #status = new GroupStatus();
   readonly #jobs: GroupJobs;
-  readonly #members = new Table(['Host', 'Subject', { number: 'Logs' }], 'The group has no active members.');
+  readonly #members = new Table(['Host', 'Subject', { number: 'Logs' }], 'The group has no active workers.');
 
   constructor(name: string, address: Address, components: ActionDialogComponents) {
     this.#name = name;
@@ -46,7 +46,7 @@ export class GroupView implements View {
     this.#actions = element(
       'div',
       { class: 'bar', hidden: true },
-      actionButton('Reset offsets', () => resetGroup(name), components),
+      actionButton('Reset cursors', () => resetGroup(name), components),
       actionButton('Replay dead letters', () => replayGroup(name), components),
       actionButton('Delete group', () => deleteGroup(name), components),
     );
@@ -60,7 +60,7 @@ export class GroupView implements View {
       this.#status.root,
       this.#jobs.root,
       this.#pages.root,
-      element('h2', {}, 'Members'),
+      element('h2', {}, 'Workers'),
       this.#members.root,
     );
   }

@@ -17,7 +17,7 @@ export class GroupsView implements View {
   readonly #polling = new Polling(everyMs);
   readonly #pages: Pages;
   readonly #table = new Table(
-    ['Group', { number: 'Members' }, { number: 'Logs' }, { number: 'Unfinished jobs' }, { trend: 'Lag' }],
+    ['Group', { number: 'Workers' }, { number: 'Logs' }, { number: 'Unfinished jobs' }, { trend: 'Lag' }],
     'There are no groups that you have access to.',
   );
 

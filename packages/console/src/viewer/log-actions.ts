@@ -1,3 +1,4 @@
+import { sizeText } from '@commitlog/runtime/internal';
 import type { ShownSettings } from '../answers.js';
 import type { Action } from './action.js';
 import { addressOf } from './address.js';
@@ -5,7 +6,7 @@ import { commandText } from './command.js';
 import { element } from './dom.js';
 import { choiceField, type Field, flagField, limitField, requiredField, textField } from './fields.js';
 import { type Parameters, withLogId } from './server.js';
-import { countText, recordsText, sizeText } from './shown.js';
+import { countText, recordsText } from './shown.js';
 
 const partitionsMax = 1024;
 const replicas = { 1: '1', 3: '3', 5: '5' };
@@ -95,7 +96,7 @@ export function growLog(log: string, { logId }: ShownSettings, before: number): 
   const range = { min: `${before + 1}`, max: `${partitionsMax}`, value: `${Math.min(2 * before, partitionsMax)}` };
   const count = requiredField('partitions', `Partitions (now ${countText(before)})`, { type: 'number', ...range });
   const isMultiple = (): boolean => Number(count.value()) % before === 0;
-  const disorder = `This is not a multiple of ${before}, so a consumer may receive the records of a key out of order.`;
+  const disorder = `This is not a multiple of ${before}, so a worker may receive the records of a key out of order.`;
   const warnings = [
     'Existing records stay in their partitions. Afterwards, you cannot reduce the partition count or enable compaction.',
     'Kafka clients have no ordering guarantee across the change. Access rules and tokens that name individual partitions do not cover the new ones.',

@@ -1,3 +1,4 @@
+import { sizeText } from '@commitlog/runtime/internal';
 import type { LogAnswer, ShownCompaction } from '../answers.js';
 import type { Action } from './action.js';
 import { type ActionDialogComponents, actionButton } from './action-dialog.js';
@@ -8,7 +9,7 @@ import { deadLettersOf, logColumns, logLink, logRow, recordCountOf } from './log
 import { appendRecord, downloadRecords } from './record-actions.js';
 import type { Filter } from './record-search.js';
 import { RequestError } from './server.js';
-import { countText, recordsText, sizeText, timeText } from './shown.js';
+import { countText, recordsText, timeText } from './shown.js';
 import { type Cell, Table } from './table.js';
 import { lagTrend, rateTrend } from './trends.js';
 import { Polling } from './view.js';

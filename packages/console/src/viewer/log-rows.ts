@@ -1,7 +1,8 @@
+import { sizeText } from '@commitlog/runtime/internal';
 import type { ShownLog } from '../answers.js';
 import { addressOf } from './address.js';
 import { element } from './dom.js';
-import { countText, sizeText, timeText } from './shown.js';
+import { countText, timeText } from './shown.js';
 import type { Cell, Column, Row } from './table.js';
 import { lagTrend, rateTrend } from './trends.js';
 

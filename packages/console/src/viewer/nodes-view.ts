@@ -1,8 +1,9 @@
+import { sizeText } from '@commitlog/runtime/internal';
 import type { NodesAnswer, ShownNode } from '../answers.js';
 import { addressOf } from './address.js';
 import { element, fill } from './dom.js';
 import type { Server } from './server.js';
-import { countText, sizeText } from './shown.js';
+import { countText } from './shown.js';
 import { type Cell, type Row, Table } from './table.js';
 import { Polling, type View } from './view.js';
 

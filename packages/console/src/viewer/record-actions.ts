@@ -1,4 +1,4 @@
-import { shellWord } from '@commitlog/runtime/internal';
+import { shellWord, sizeText } from '@commitlog/runtime/internal';
 import type { LogAnswer } from '../answers.js';
 import type { Action, ActionCall } from './action.js';
 import { commandText } from './command.js';
@@ -7,7 +7,7 @@ import { placeField, requiredField, textField } from './fields.js';
 import { visibleJson } from './invisible.js';
 import type { Filter } from './record-search.js';
 import { AccessError, type Parameters, RequestError, withLogId } from './server.js';
-import { countText, recordsText, sizeText } from './shown.js';
+import { countText, recordsText } from './shown.js';
 
 /** The browser keeps a download in its memory until it is complete. */
 const downloadBytesMax = 256 * 1024 * 1024;

@@ -1,8 +1,9 @@
+import { sizeText } from '@commitlog/runtime/internal';
 import type { ShownRecord } from '../answers.js';
 import { addressOf } from './address.js';
 import { commandLine, commandText } from './command.js';
 import { element } from './dom.js';
-import { bytesText, foldedOut, sizeText, timeText } from './shown.js';
+import { bytesText, foldedOut, timeText } from './shown.js';
 
 /** Puts headings above a list of rows. The columns of partitions and keys appear when needed. */
 export function withHeadings(list: HTMLElement): HTMLElement {

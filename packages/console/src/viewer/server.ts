@@ -87,13 +87,13 @@ export class Server {
     const sent = hasBody ? { method: 'POST', body: JSON.stringify(parameters) } : { method };
     const response = await fetch(`console/${what}?${hasBody ? '' : query}`, { ...sent, headers, signal }).catch(() => {
       signal.throwIfAborted();
-      throw new Error('The server is not responding.');
+      throw new Error('The node is not responding.');
     });
     if (response.ok) return await response.json();
     // Nodes send their errors as plain text.
     const isFromProxy = response.headers.get('content-type')?.startsWith('text/html');
     const reason = isFromProxy
-      ? `A proxy in front of the server returned HTTP status ${response.status}.`
+      ? `A proxy in front of the node returned HTTP status ${response.status}.`
       : (await response.text()).trim();
     if (response.status === 400 || response.status === 413) throw new RequestError(reason);
     throw response.status === 401 ? new AccessError(reason) : new Error(reason);

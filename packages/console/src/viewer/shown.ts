@@ -16,13 +16,6 @@ export function recordsText(count: number): string {
   return countText(count, 'record');
 }
 
-/** A size with three digits, such as `1.25 MiB`. */
-export function sizeText(bytes: number): string {
-  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
-  const power = Math.min(Math.floor(Math.log2(Math.max(bytes, 1)) / 10), units.length - 1);
-  return `${Number((bytes / 1024 ** power).toPrecision(3))} ${units[power]}`;
-}
-
 /** Local time with its zone, as in `2026-01-31 12:00:05 +01:00`. */
 export function timeText(ms: number): string {
   const at = new Date(ms);

@@ -298,15 +298,15 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.close();
   });
 
-  test('resets the offsets of a group, and replays its dead letters', async () => {
+  test('resets the cursors of a group, and replays its dead letters', async () => {
     const page = await open();
     await page.goto(`${url}#/group/mailer`);
-    await page.getByRole('button', { name: 'Reset offsets' }).click();
+    await page.getByRole('button', { name: 'Reset cursors' }).click();
     await page.getByText('commitlog group reset mailer --to start').waitFor();
     await page.getByRole('button', { name: 'Reset…' }).click();
-    await page.getByText('Offsets will be reset: chat/42 from 1 to 0.').waitFor();
+    await page.getByText('Cursors will be reset: chat/42 from 1 to 0.').waitFor();
     await page.getByRole('button', { name: 'Reset', exact: true }).click();
-    await page.getByText('Reset the offsets of mailer in 1 log.').waitFor();
+    await page.getByText('Reset the cursors of mailer in 1 log.').waitFor();
     await page.getByRole('button', { name: 'Replay dead letters' }).click();
     await page.getByRole('button', { name: 'Replay…' }).click();
     await page.getByRole('button', { name: 'Replay', exact: true }).click();
@@ -373,7 +373,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     expect(log.actions.splice(0)).toEqual(
       ['retry', 'skip'].map((verb) => `${verb}-job?group=billing&log=orders&offset=1017`),
     );
-    await page.getByRole('button', { name: 'Reset offsets' }).click();
+    await page.getByRole('button', { name: 'Reset cursors' }).click();
     await submit.click();
     await page.getByText('2,156 finished jobs will run again. To get past one waiting job').waitFor();
   });
@@ -528,7 +528,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
       isAdmin: true,
     });
     await page.getByRole('button', { name: 'Delete…' }).click();
-    await page.getByText('committed offsets in 1 log will be permanently deleted').waitFor();
+    await page.getByText('cursors in 1 log will be permanently deleted').waitFor();
     await page.getByRole('button', { name: 'Delete', exact: true }).click();
     await page.getByText('Deleted the group mailer.').waitFor();
     expect(log.actions.splice(0)).toEqual(['delete-group?group=mailer']);
@@ -540,7 +540,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.getByRole('link', { name: 'chat/42' }).click();
     await page.locator('.records li').nth(1).waitFor();
     await page.route('**/console/records?*', (route) => route.abort());
-    await page.getByText('The server is not responding.').waitFor();
+    await page.getByText('The node is not responding.').waitFor();
     await page.getByLabel('From').selectOption('offset');
     await page.getByLabel('Offset').fill('1');
     await page.getByRole('button', { name: 'Read' }).click();
