@@ -1,29 +1,13 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { describe, expect, it } from 'vitest';
 import { parseAst } from 'vitest/node';
-import { addCommands } from '../src/commands/all.js';
-import type { Invocation } from '../src/invocation.js';
 import { makeRunnable } from '../src/printed-commands.js';
 import { packageDirectory } from './command-line.js';
+import { allBelow, parser } from './command-tree.js';
 
 const root = join(packageDirectory, '../..');
-
-const allBelow = (command: Command): Command[] => [command, ...command.commands.flatMap(allBelow)];
-
-/** The real parser, with commands that do nothing. */
-function parser(): Command {
-  const program = new Command('commitlog')
-    .option('-C, --cwd <dir>')
-    .option('-o, --output <form>')
-    .option('--json')
-    .exitOverride()
-    .configureOutput({ writeOut: () => {}, writeErr: () => {} });
-  addCommands(program, { world: { err: { write: () => {} } } } as unknown as Invocation);
-  for (const command of allBelow(program)) if (command.commands.length === 0) command.action(() => {});
-  return program;
-}
 
 /** What a user writes for the placeholders that need a certain form. */
 const filledIn: Readonly<Record<string, string>> = {

@@ -1,19 +1,20 @@
 import { fileURLToPath } from 'node:url';
+import type { Command } from 'commander';
 import { expect, it } from 'vitest';
 import { typed } from './command-line.js';
+import { allBelow, parser } from './command-tree.js';
 
 const page = fileURLToPath(new URL('../../../docs/reference/commands.md', import.meta.url));
 
 const helpOf = async (path: readonly string[]): Promise<string> => (await typed([...path, '--help'])).out;
 
-/** The paths of all commands, in the order of the help texts. */
-async function commandsBelow(path: readonly string[]): Promise<string[][]> {
-  const [, list = ''] = /^Commands:\n((?: .*\n)+)/m.exec(await helpOf(path)) ?? [];
-  // `help` would repeat the help of each command.
-  const names = [...list.matchAll(/^ {2}(?!help\b)(\w[\w-]*)/gm)].map(([, name]) => [...path, name!]);
-  const nested = await Promise.all(names.map(commandsBelow));
-  return names.flatMap((name, at) => (nested[at]!.length === 0 ? [name] : nested[at]!));
-}
+const pathOf = (command: Command): string[] => (command.parent ? [...pathOf(command.parent), command.name()] : []);
+
+/** The paths of all commands for users, also those that the help does not list. */
+const commands = allBelow(parser())
+  .filter((command) => command.commands.length === 0)
+  .map(pathOf)
+  .filter(([name]) => name !== 'agent' && name !== 'complete');
 
 const codeBlock = (text: string): string => `\`\`\`\n${text.trim()}\n\`\`\`\n`;
 
@@ -49,16 +50,37 @@ async function sectionOf(path: readonly string[], { flags, variables }: Connecti
 }
 
 it('docs/reference/commands.md has the help of every command (`vitest run -u` writes it)', async () => {
-  const commands = (await commandsBelow([])).filter(([name]) => name !== 'agent');
   expect(commands.length).toBeGreaterThan(25);
   const connection = await connectionHelp();
   const parts = [
     '# Commands\n\nThis page has the output of `commitlog COMMAND --help`. Every command also accepts the options of\n' +
       '`commitlog` itself. The [settings](settings.md) of `commitlog agent` have their own page.\n',
     codeBlock(await helpOf([])),
+    'The help does not list four commands: [`import`](#commitlog-import) and\n' +
+      '[`log adopt`](#commitlog-log-adopt) are for migrations, [`tail`](#commitlog-tail) is short for\n' +
+      '`consume --last 10 --format line`, and [`acl check`](#commitlog-acl-check) is `acl explain` without\n' +
+      'the reason.\n',
     '## Connection flags\n\nA command with `[connection]` in its usage also accepts these flags:\n',
     codeBlock(`Options:\n${connection.flags}${connection.variables}`),
     ...(await Promise.all(commands.map((path) => sectionOf(path, connection)))),
   ];
   await expect(parts.join('\n')).toMatchFileSnapshot(page);
+});
+
+it('the help has four headings, and leaves out rare and duplicate commands', async () => {
+  const headings = (await helpOf([])).match(/^\w.*:$/gm);
+  expect(headings).toEqual([
+    'Options:',
+    'Get started:',
+    'Use logs:',
+    'Run a cluster:',
+    'Control access:',
+    'Exit status:',
+  ]);
+  const unlisted: string[] = [];
+  for (const path of commands) {
+    const list = await helpOf(path.slice(0, -1));
+    if (!list.includes(`\n  ${path.at(-1)} `)) unlisted.push(path.join(' '));
+  }
+  expect(unlisted).toEqual(['tail', 'import', 'log adopt', 'acl check']);
 });

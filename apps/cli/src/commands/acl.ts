@@ -21,8 +21,8 @@ interface AclOptions {
 
 const examples = `
 Examples:
-  commitlog acl check root admin --acl-policy policy.csv
-  commitlog acl check ops admin group:billing --acl-policy policy.csv
+  commitlog acl explain root admin --acl-policy policy.csv
+  commitlog acl explain ops admin group:billing --acl-policy policy.csv
   commitlog acl explain till-3 produce orders-eu --acl-policy policy.csv`;
 
 export function aclCommands(parent: Command, invocation: Invocation): void {
@@ -46,7 +46,7 @@ export function aclCommands(parent: Command, invocation: Invocation): void {
         text: `created ${path}, which allows everything to "root". Its comments explain how to change it. Running nodes apply changes at once\n`,
       });
     });
-  asking(acl.command('check'))
+  asking(acl.command('check', { hidden: true }))
     .description('print "allowed" or "denied"; exit status 1 if denied')
     .action(async (subject: string, action: string, log: string | undefined, options: AclOptions) => {
       const { isAllowed, ...question } = await ask({ subject, action, log, options }, invocation);

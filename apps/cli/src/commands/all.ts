@@ -37,28 +37,21 @@ import { tokenCommands } from './token.js';
 import { transactionCommands } from './transaction.js';
 import { verifyCommand } from './verify.js';
 
-/** Adds every command, in the order of the help. */
+/** Adds every command, under the headings and in the order of the help. */
 export function addCommands(program: Command, invocation: Invocation): void {
+  program.commandsGroup('Get started:');
   devCommand(program, invocation);
-  agentCommand(program, invocation);
-  healthCommand(program, invocation);
   demoCommand(program, invocation);
+  contextCommands(program, invocation);
+  errorsCommand(program, invocation);
+  completionCommands(program, invocation);
+
+  program.commandsGroup('Use logs:');
   produceCommand(program, invocation);
   consumeCommand(program, invocation);
   tailCommand(program, invocation);
   getCommand(program, invocation);
   importCommand(program, invocation);
-  backupCommand(program, invocation);
-  restoreCommand(program, invocation);
-  quarantineCommands(program, invocation);
-  benchCommands(program, invocation);
-  const cluster = clusterCommands(program, invocation);
-  clusterVerifyCommand(cluster, invocation);
-  clusterClaimArchiveCommand(cluster, invocation);
-  clusterFinalizeCommand(cluster, invocation);
-  groupCommands(program, invocation);
-  transactionCommands(program, invocation);
-  contextCommands(program, invocation);
   const log = program
     .command('log')
     .helpCommand(false)
@@ -72,13 +65,27 @@ export function addCommands(program: Command, invocation: Invocation): void {
   logRecoverCommand(log, invocation);
   inspectCommand(log, invocation);
   verifyCommand(log, invocation);
+  groupCommands(program, invocation);
+  transactionCommands(program, invocation);
+
+  program.commandsGroup('Run a cluster:');
+  agentCommand(program, invocation);
+  configCommands(program, invocation);
+  healthCommand(program, invocation);
+  const cluster = clusterCommands(program, invocation);
+  clusterVerifyCommand(cluster, invocation);
+  clusterClaimArchiveCommand(cluster, invocation);
+  clusterFinalizeCommand(cluster, invocation);
+  backupCommand(program, invocation);
+  restoreCommand(program, invocation);
+  quarantineCommands(program, invocation);
+  benchCommands(program, invocation);
+  timelineCommand(program, invocation);
+
+  program.commandsGroup('Control access:');
   certCommands(program, invocation);
   keyringCommands(program, invocation);
   aclCommands(program, invocation);
   tokenCommands(program, invocation);
   quotaCommands(program, invocation);
-  configCommands(program, invocation);
-  timelineCommand(program, invocation);
-  errorsCommand(program, invocation);
-  completionCommands(program, invocation);
 }

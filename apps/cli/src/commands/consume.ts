@@ -73,6 +73,7 @@ log, and the next run continues there. --from applies to logs that the group has
 
 Examples:
   commitlog consume
+  commitlog consume --last 10 --format line
   commitlog consume --from 15min --follow | grep error
   commitlog consume --from 1000 --limit 10 --output ndjson
   commitlog consume --delimiter '\\0' | xargs -0 ls -d
@@ -95,7 +96,7 @@ Examples:
 }
 
 export function tailCommand(parent: Command, invocation: Invocation): void {
-  withReading(withLogFlags(parent.command('tail')), 'line')
+  withReading(withLogFlags(parent.command('tail', { hidden: true })), 'line')
     .description('print the last records in a readable form')
     .option('-n, --last <number>', 'number of records to print', integer(), 10)
     .addHelpText('after', `${footer}\n\nExamples:\n  commitlog tail\n  commitlog tail -n 100 --follow`)

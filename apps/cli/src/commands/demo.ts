@@ -177,7 +177,7 @@ async function tellHowToGoOn(
     [`. ${environment}`, 'set the address and your certificate'],
     [`${commandName} cluster status`, 'show its health'],
     [`echo hello | ${commandName} produce`, 'append a record'],
-    [`${commandName} tail`, 'print the last ten records'],
+    [`${commandName} consume --last 10`, 'print the last ten records'],
     [`${commandName} bench both --records 100000`, 'measure it'],
     [`kill ${processes}; rm -r ${dir}`, 'stop and delete it'],
   ];

@@ -131,7 +131,7 @@ function welcome({ address, dir, timeline, page, kafka, flags }: Served, { comma
 Next, in another terminal:
 
   echo hello | ${commandName} produce${flags}
-  ${commandName} tail${flags}
+  ${commandName} consume${flags}
   ${commandName} cluster status${flags}
 
 Or with a client of Kafka:

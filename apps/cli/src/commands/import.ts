@@ -27,7 +27,7 @@ interface Imported {
 }
 
 export function importCommand(parent: Command, invocation: Invocation): void {
-  withLogFlags(parent.command('import'))
+  withLogFlags(parent.command('import', { hidden: true }))
     .description('append the records of an older commit log service, from its data directory')
     .argument('<dir>', 'data directory of the older service, which must be stopped')
     .option('--before <offset>', 'import only the records before this offset', integer(1))

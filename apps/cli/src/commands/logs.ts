@@ -146,7 +146,7 @@ Examples:
         print({ json: shown(log), text });
       }),
     );
-  withConnection(parent.command('adopt'))
+  withConnection(parent.command('adopt', { hidden: true }))
     .description('make the existing logs <name>/0, <name>/1 … one partitioned log; their records stay')
     .argument('<name>', 'name of the partitioned log', nonEmpty)
     .requiredOption('--partitions <number>', 'number of partitions that the producers use', integer(1))

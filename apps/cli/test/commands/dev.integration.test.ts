@@ -41,7 +41,7 @@ it('runs a healthy server, and the commands that it prints work; data is kept', 
   const commands = out.match(/^ {2}.*commitlog .*$/gm)!.filter((line) => line.includes('--insecure'));
   expect(commands).toEqual([
     `  echo hello | commitlog produce ${flags.join(' ')}`,
-    `  commitlog tail ${flags.join(' ')}`,
+    `  commitlog consume ${flags.join(' ')}`,
     `  commitlog cluster status ${flags.join(' ')}`,
   ]);
 
