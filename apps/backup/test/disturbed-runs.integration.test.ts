@@ -1,7 +1,7 @@
 import { createTestCluster } from '@commitlog/agent';
 import { CommitlogError, connect } from '@commitlog/client';
 import { nodeClock, nodeFiles } from '@commitlog/runtime/node';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, type MockInstance, onTestFinished, vi } from 'vitest';
 import { DirectoryChange } from '../src/directory/directory-change.js';
 import { backUp, DirectoryPlace, restoreLog } from '../src/index.js';
 import { clusterInBackup } from '../src/restore/backup-source.js';
@@ -61,7 +61,7 @@ it('restores the dead letters of a log that was deleted after a run had copied i
   const { place, client, erase } = await started();
   await client.logs.create('orders');
   await client.log('orders').append(Buffer.from('tea'));
-  const deadLetter = vi.fn();
+  const deadLetter = vi.fn<() => void>();
   const worker = client.consumer({ group: 'work', logs: 'orders', maxAttempts: 1, on: { error() {}, deadLetter } });
   void worker.run(() => Promise.reject(new Error('out of stock')));
   await vi.waitFor(() => expect(deadLetter).toHaveBeenCalled(), { timeout: 30_000 });
@@ -70,10 +70,10 @@ it('restores the dead letters of a log that was deleted after a run had copied i
 
   const [log, letters] = await Promise.all(['orders', 'orders.dead'].map((name) => client.logs.describe(name)));
   const open = Reflect.get(DirectoryChange.prototype, 'open');
-  let closed: unknown;
+  let closed: MockInstance | undefined;
   vi.spyOn(DirectoryChange.prototype, 'open').mockImplementation(async function (this: DirectoryChange, copy) {
     if (copy.includes(letters!.id)) {
-      await vi.waitFor(() => expect(closed).toHaveBeenCalled(), { timeout: 30_000 });
+      await vi.waitUntil(() => closed?.mock.calls.length, { timeout: 30_000 });
       await erase('orders');
     }
     const writer = await open.call(this, copy);
