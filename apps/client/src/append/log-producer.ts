@@ -3,8 +3,7 @@ import type { Clock } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { closed, invalidCall, rejected } from '../failures.js';
 import type { Codec } from '../public/codec.js';
-import type { OptionWarnings } from '../public/option-table.js';
-import { checkOptions } from '../public/options.js';
+import { type OptionWarnings, optionsCheck } from '../public/options.js';
 import {
   type Appended,
   type AppendedBatch,
@@ -39,13 +38,14 @@ export interface LogProducerComponents<T, One, Many> {
   readonly sender: ProducerSender<One, Many>;
   readonly codec: Codec<T>;
   readonly clock: Pick<Clock, 'wallMs'>;
-  readonly optionWarnings?: OptionWarnings | undefined;
+  readonly unknownOptions?: OptionWarnings | undefined;
   /** Called once if records of `write` fail. They have no promise that could report it. */
   readonly onWriteFailed?: (error: CommitlogError) => void;
   /** Called when the producer is over and its connection can be closed. */
   readonly onOver: () => void;
 }
 
+const requireRecordOptions = optionsCheck<RecordOptions>('key', 'headers', 'producerTimeMs');
 const resolved = Promise.resolve();
 
 /** A producer with a sender of its own. */
@@ -198,9 +198,10 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
     this.#with.onOver();
   }
 
-  #recordOf(call: 'producer.append' | 'producer.write', value: T, options: RecordOptions | undefined): RecordInput {
-    const { codec, clock } = this.#with;
-    checkOptions(call, options, this.#with);
+  #recordOf(call: string, value: T, options: RecordOptions | undefined): RecordInput {
+    const { codec, clock, unknownOptions } = this.#with;
+    requireRecordOptions(options);
+    unknownOptions?.check(call, options);
     return recordOf(codec, value, options, clock.wallMs());
   }
 

@@ -12,7 +12,7 @@ import type { ByName } from '../by-name.js';
 import type { Cluster, ClusterAnswer, Directory } from '../cluster/directory.js';
 import type { CommitlogError } from '../errors.js';
 import { closed } from '../failures.js';
-import type { OptionWarnings } from '../public/option-table.js';
+import type { OptionWarnings } from '../public/options.js';
 import type { Compression } from '../public/settings.js';
 import type { ReadComponents, ReadObserver } from '../read/stream.js';
 import type { LogCalls } from '../shared/shared-calls.js';
@@ -40,7 +40,7 @@ export interface LogScopeComponents extends ConnectionsComponents {
   readonly readObserver?: ReadObserver;
   /** Adds the caller's trace context to a record of a transaction. */
   readonly withTrace?: (record: RecordInput) => RecordInput;
-  readonly optionWarnings?: OptionWarnings;
+  readonly unknownOptions?: OptionWarnings;
   /** As `warn`, but ignores no message. For records that may be lost. */
   readonly warnAlways?: (problem: CommitlogError) => void;
   /** Called when the servers or the leader of the client's first log have changed. */

@@ -38,14 +38,14 @@ class Consumers {
       syncs: new GroupSyncs(world),
       turns,
       observerOf: scope.components.consumerObserver,
-      optionWarnings: scope.components.optionWarnings,
+      unknownOptions: scope.components.unknownOptions,
       outputCodecOf: ({ codec, to }) => withNullWarning(codec, to, scope),
     };
   }
 
   /** @throws CommitlogError `INVALID_ARGUMENT`, `CLOSED` */
   open<T>(settings: ConsumerOptions<T>, codec: Codec<T>): Consumer<T> {
-    const checked = checkedSettings(settings, codec, this.#shared);
+    const checked = checkedSettings(settings, codec);
     if (this.#scope.isClosed) throw closed('the client');
     const consumer: GroupConsumer<T> = new GroupConsumer(checked, this.#shared, () => this.#consumers.delete(consumer));
     this.#consumers.add(consumer);

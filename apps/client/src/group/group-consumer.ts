@@ -10,8 +10,7 @@ import { CommitlogError } from '../errors.js';
 import { closed, invalid } from '../failures.js';
 import type { BatchOptions, ConsumedLog, ConsumedRecord, Consumer, TransformTarget } from '../public/consumer.js';
 import type { HandlerContext, TransformOutput } from '../public/handler.js';
-import type { OptionWarnings } from '../public/option-table.js';
-import { checkOptions } from '../public/options.js';
+import type { OptionWarnings } from '../public/options.js';
 import type { BatchPlace, LogRecord, RecordBatch } from '../public/record.js';
 import type { TransactOutput } from '../public/transactions.js';
 import { decode } from '../read/log-reading.js';
@@ -61,7 +60,7 @@ export interface GroupComponents {
   readonly observerOf?: ((group: string) => ConsumerObserver) | undefined;
   /** For the simulation, because `on.assigned` leaves out the changes of a share. */
   readonly onBegun?: (member: string, assigned: groupsV1.AssignedLog, soughtOffset: number | undefined) => void;
-  readonly optionWarnings?: OptionWarnings | undefined;
+  readonly unknownOptions?: OptionWarnings | undefined;
   /** The codec for the results of `transform`. Default: that of the target. */
   readonly outputCodecOf?: <U>(target: TransformTarget<U>) => TransformTarget<U>['codec'];
 }
@@ -156,9 +155,9 @@ export class GroupConsumer<T> implements Consumer<T> {
     const { clock } = this.#with.world;
     let init: BatchProcessorInit<T>;
     const check = (): void => {
-      const settings = batchSettingsOf(options, this.#settings, this.#with);
+      this.#with.unknownOptions?.check('runBatches', options);
       requireHandler(handler);
-      init = { codec, handler: this.#observer.handler(handler), settings };
+      init = { codec, handler: this.#observer.handler(handler), settings: batchSettingsOf(options, this.#settings) };
     };
     return this.#start(
       'runBatches',
@@ -174,7 +173,7 @@ export class GroupConsumer<T> implements Consumer<T> {
     const { codec, group } = this.#settings;
     const { world } = this.#with;
     const check = (): void => {
-      checkOptions('transform', target ?? undefined, this.#with);
+      this.#with.unknownOptions?.check('transform', target);
       requireTarget(target, this.#settings);
       requireHandler(handler);
     };

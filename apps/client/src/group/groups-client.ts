@@ -30,8 +30,8 @@ import type {
   ResetOptions,
   WaitingJob,
 } from '../public/groups.js';
-import { requireWithin } from '../public/option-kinds.js';
-import { checkOptions } from '../public/options.js';
+import { optionsCheck, requireOptions, requireWithin } from '../public/options.js';
+import { requireSettings } from '../public/settings.js';
 import { wireFrom } from './settings.js';
 import { sharesOf } from './written-results.js';
 
@@ -44,6 +44,8 @@ const pageMax = 1000;
 const refusalsMax = 5;
 const askAgainMs = 100;
 const jobsFeature = 'list, retry or skip single jobs';
+const requireReplayOptions = optionsCheck<ReplayOptions>('toSource', 'logs', 'onWaiting');
+const requireResetOptions = optionsCheck<ResetOptions>('dryRun', 'logs');
 
 /** Manages consumer groups through any server of the cluster. */
 export class GroupsClient implements Groups {
@@ -54,7 +56,8 @@ export class GroupsClient implements Groups {
   }
 
   async *list(options: { readonly prefix?: string } = {}): AsyncGenerator<GroupSummary, void, undefined> {
-    checkOptions('groups.list', options, this.#scope.components);
+    requireOptions(options);
+    this.#scope.components.unknownOptions?.check('groups.list', options);
     const { prefix = '' } = options;
     for (let after = '', isFirst = true; isFirst || after !== ''; isFirst = false) {
       const request = { prefix, after, limit: pageMax };
@@ -70,7 +73,7 @@ export class GroupsClient implements Groups {
   }
 
   async describe(name: string, options?: { readonly lag?: boolean }): Promise<GroupDetails> {
-    checkOptions('groups.describe', options ?? undefined, this.#scope.components);
+    this.#scope.components.unknownOptions?.check('groups.describe', options);
     return await this.#describe(name, options?.lag === false ? { omitsLag: true } : {});
   }
 
@@ -104,7 +107,9 @@ export class GroupsClient implements Groups {
   }
 
   async reset(name: string, options: ResetOptions): Promise<readonly MovedCursor[]> {
-    checkOptions('groups.reset', options, this.#scope.components);
+    requireSettings(options, "{ to: 'start' }");
+    requireResetOptions(options);
+    this.#scope.components.unknownOptions?.check('groups.reset', options);
     const { to, logs = [], dryRun = false } = options;
     const names = typeof logs === 'string' ? [logs] : [...logs];
     const request = { group: named(name), to: wireFrom(to, 'to'), isDryRun: dryRun };
@@ -122,7 +127,8 @@ export class GroupsClient implements Groups {
   }
 
   async *jobs(name: string, options: JobsOptions = {}): AsyncGenerator<WaitingJob, void, undefined> {
-    checkOptions('groups.jobs', options, this.#scope.components);
+    requireOptions(options);
+    this.#scope.components.unknownOptions?.check('groups.jobs', options);
     let after = '';
     do {
       const request = { group: named(name), logs: [options.logs ?? []].flat(), after, limit: 0 };
@@ -149,7 +155,8 @@ export class GroupsClient implements Groups {
   }
 
   async *replay(group: string, options: ReplayOptions = {}): AsyncGenerator<ReplayStep, void, undefined> {
-    checkOptions('groups.replay', options, this.#scope.components);
+    requireReplayOptions(options);
+    this.#scope.components.unknownOptions?.check('groups.replay', options);
     const wanted = new Set([options.logs ?? []].flat());
     const { logs } = await this.describe(group, { lag: false });
     // Without a warning, a misspelled name looks like a log without dead letters.

@@ -9,8 +9,9 @@ import type {
   ConsumerOptions,
   TransformTarget,
 } from '../public/consumer.js';
-import { type Backoff, boolean, requireWithin } from '../public/option-kinds.js';
-import { readOptions, type WithOptionWarnings } from '../public/options.js';
+import { durationSetting, msWithin } from '../public/duration.js';
+import { optionsCheck, requireWithin } from '../public/options.js';
+import { requireSettings } from '../public/settings.js';
 import type { BatchSettings } from './batch-processor.js';
 import type { HandlerLimits } from './handler-calls.js';
 import type { LaneSettings } from './lanes/lanes.js';
@@ -30,7 +31,7 @@ export interface CheckedSettings<T> {
   readonly slowHandlerMs: number;
   readonly handlerTimeoutMs: number | undefined;
   readonly closeTimeoutMs: number | undefined;
-  readonly retryMs: Backoff;
+  readonly retryMs: { readonly first: number; readonly max: number };
   readonly deadLetterLog: string | false | undefined;
   readonly readsDeadLetters: boolean;
   readonly on: ConsumerCallbacks;
@@ -43,40 +44,55 @@ const mebibyte = 1024 * 1024;
 const logsMax = 100;
 /** Number of running handlers of one log with `concurrency: 'key'`. */
 const runningDefault = 64;
+const retryDefault = { first: 100, max: 10_000 };
 /** The size of a call of `runBatches` without limits. Each log may hold one, so it is small. */
 const mergedDefault = { maxRecords: 1000, maxBytes: 256 * 1024 };
 /** The other limit, if a program sets only one. */
 const limitsDefault = { maxRecords: 100_000, maxBytes: 16 * mebibyte };
+const requireConsumerSettings = optionsCheck<ConsumerOptions<unknown>>(
+  'from',
+  'maxAttempts',
+  'handlerTimeoutMs',
+  'closeTimeoutMs',
+  'deadLetterLog',
+  'readsDeadLetters',
+);
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */
-export function checkedSettings<T>(
-  settings: ConsumerOptions<T>,
-  defaultCodec: Codec<T>,
-  components: WithOptionWarnings = {},
-): CheckedSettings<T> {
-  const values = readOptions('consumer', settings, components);
-  const { maxAttempts, prefetchBytes, readsDeadLetters, on } = values;
-  const { group, maxHandlers, deadLetterLog, codec = defaultCodec } = settings;
+export function checkedSettings<T>(settings: ConsumerOptions<T>, defaultCodec: Codec<T>): CheckedSettings<T> {
+  requireSettings(settings, "{ group: 'billing', logs: 'orders/*' }");
+  requireConsumerSettings(settings);
+  const { group, from = 'start', concurrency = 1, deadLetterLog, on = {}, codec = defaultCodec } = settings;
+  const { maxAttempts = 10, prefetchBytes = 16 * mebibyte } = settings;
   requireGroupName('group', group);
   const logs = listOf(settings.logs ?? []);
   if (logs.length === 0 || logs.length > logsMax) {
     throw invalid(`logs: expected 1 to ${logsMax} names or patterns such as 'orders/*', got ${logs.length}`);
   }
   for (const log of logs) requirePattern(log);
+  const { maxHandlers } = settings;
+  const delayMs = durationSetting(settings, 'delay', 0, 2 ** 46) ?? 0;
+  if (maxHandlers !== undefined) requireWithin('maxHandlers', maxHandlers, 1, 1_000_000);
+  requireWithin('prefetchBytes', prefetchBytes, 1, 2 ** 40);
+  requireWithin('maxAttempts', maxAttempts, 1, 1_000_000);
+  const slowHandlerMs = durationSetting(settings, 'slowHandler', 1) ?? 30_000;
+  const handlerTimeoutMs = durationSetting(settings, 'handlerTimeout', 1);
+  const closeTimeoutMs = durationSetting(settings, 'closeTimeout', 0);
+  const retryMs = retryMsOf(settings);
   if (deadLetterLog !== undefined && deadLetterLog !== false && !isLogName(deadLetterLog)) {
     throw invalid(`deadLetterLog: ${logNameProblem(String(deadLetterLog))}`);
   }
+  const { readsDeadLetters = false } = settings;
   if (deadLetterLog) requireUnread('deadLetterLog', deadLetterLog, { logs, readsDeadLetters });
   requireCodec(codec, 'decode');
+  if (on === null) throw invalid('on: expected an object with callbacks, got null');
   return {
-    ...{ group, logs, codec, maxHandlers, maxAttempts, prefetchBytes, deadLetterLog, readsDeadLetters, on },
-    from: wireFrom(values.from),
-    lanes: lanesOf(values.concurrency),
-    delayMs: values.delay,
-    slowHandlerMs: values.slowHandler,
-    handlerTimeoutMs: values.handlerTimeout,
-    closeTimeoutMs: values.closeTimeout,
-    retryMs: values.retry,
+    ...{ group, logs, codec, maxAttempts, prefetchBytes, retryMs, deadLetterLog, readsDeadLetters, on },
+    ...{ slowHandlerMs, handlerTimeoutMs, closeTimeoutMs },
+    from: wireFrom(from),
+    lanes: lanesOf(concurrency),
+    maxHandlers,
+    delayMs,
   };
 }
 
@@ -92,19 +108,38 @@ function lanesOf(concurrency: NonNullable<ConsumerOptions<unknown>['concurrency'
   }
   if (unfinished !== undefined) requireWithin('concurrency.unfinished', unfinished, 1, lanesMax);
   requireWithin('concurrency.running', running, 1, unfinished ?? lanesMax);
-  return { by, running, unfinished, isShared: boolean.read('concurrency.shared', shared) };
+  if (typeof shared !== 'boolean') throw invalid(`concurrency.shared: expected true or false, got ${inspect(shared)}`);
+  return { by, running, unfinished, isShared: shared };
+}
+
+/** Chooses between the two forms as {@link durationSetting} does. */
+function retryMsOf<T>(settings: ConsumerOptions<T>): CheckedSettings<T>['retryMs'] {
+  // oxlint-disable-next-line typescript/no-deprecated -- released programs use this name
+  const { retry, retryMs } = settings;
+  if (retryMs === undefined) {
+    if (typeof retry?.first !== 'string' && typeof retry?.max !== 'string') return retryDefault;
+    const first = retry.first === undefined ? undefined : msWithin('retry.first', retry.first, 1);
+    const max = retry.max === undefined ? undefined : msWithin('retry.max', retry.max, first ?? 1);
+    // A default gives way to the other part, if they would be out of order.
+    return { first: first ?? Math.min(retryDefault.first, max!), max: max ?? Math.max(retryDefault.max, first!) };
+  }
+  if (retryMs === null) throw invalid('retryMs: expected { first, max }, got null');
+  requireWithin('retryMs.first', retryMs.first, 1, 2 ** 31 - 1);
+  requireWithin('retryMs.max', retryMs.max, retryMs.first, 2 ** 31 - 1);
+  return retryMs;
 }
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */
-export function batchSettingsOf(
-  options: BatchOptions,
-  limits: HandlerLimits,
-  components: WithOptionWarnings = {},
-): BatchSettings {
-  const maxWaitMs = readOptions('runBatches', options, components).maxWait;
+export function batchSettingsOf(options: BatchOptions, limits: HandlerLimits): BatchSettings {
+  if (typeof options !== 'object' || options === null) {
+    throw invalid(`options: expected { maxRecords, maxBytes, maxWaitMs }, got ${inspect(options)}`);
+  }
   const splitsStored = options.maxRecords !== undefined || options.maxBytes !== undefined;
   const defaults = splitsStored ? limitsDefault : mergedDefault;
   const { maxRecords = defaults.maxRecords, maxBytes = defaults.maxBytes } = options;
+  requireWithin('maxRecords', maxRecords, 1, 1_000_000);
+  requireWithin('maxBytes', maxBytes, 1, 1024 * mebibyte);
+  const maxWaitMs = durationSetting(options, 'maxWait', 0) ?? 0;
   const { slowHandlerMs, handlerTimeoutMs = slowHandlerMs } = limits;
   const quickMs = splitsStored || maxWaitMs > 0 ? undefined : Math.min(slowHandlerMs, handlerTimeoutMs) / 4;
   return { maxRecords, maxBytes, splitsStored, maxWaitMs, quickMs };

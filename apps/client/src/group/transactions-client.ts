@@ -3,7 +3,7 @@ import type { groupsV1 } from '@commitlog/api/client';
 import { askAnyServer } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
 import { invalid } from '../failures.js';
-import { checkOptions } from '../public/options.js';
+import { requireOptions } from '../public/options.js';
 import type {
   TransactionListOptions,
   TransactionState,
@@ -25,7 +25,8 @@ export class TransactionsClient implements Transactions {
 
   async *list(options: TransactionListOptions = {}): AsyncGenerator<TransactionSummary, void, undefined> {
     const scope = this.#scope;
-    checkOptions('transactions.list', options, scope.components);
+    requireOptions(options);
+    scope.components.unknownOptions?.check('transactions.list', options);
     const log = options.log === undefined ? '' : named('log', options.log);
     let after = '';
     do {

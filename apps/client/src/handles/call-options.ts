@@ -1,19 +1,91 @@
-/** Converts the options of calls to a log or a partitioned log. */
+/** Checks the options of calls to a log or a partitioned log. */
+import { Buffer } from 'node:buffer';
+import { inspect } from 'node:util';
 import type { SenderSettings } from '../append/pending-appends.js';
 import type { LogScope } from '../connection/log-scope.js';
-import { readOptions } from '../public/options.js';
+import { invalidCall } from '../failures.js';
+import { durationSetting } from '../public/duration.js';
+import { optionsCheck, requireSignal } from '../public/options.js';
 import type { ProducerSettings } from '../public/producer.js';
-import type { AppendOptions } from '../public/record.js';
+import type { ReadFrom } from '../public/reading.js';
+import type { AppendBatchOptions, AppendOptions } from '../public/record.js';
+
+const requireAppendOptionNames = optionsCheck<AppendOptions>(
+  'expectedOffset',
+  'key',
+  'headers',
+  'producerTimeMs',
+  'signal',
+);
+const requireProducerSettings = optionsCheck<ProducerSettings>('name');
 
 /** Checks the settings of a producer, and returns those of its senders. */
 export function senderSettingsOf(
   settings: ProducerSettings,
   { components }: LogScope,
 ): Pick<SenderSettings, 'mode' | 'isNamed' | 'settleMs'> {
-  const { settle } = readOptions('producer', settings, components);
-  return { mode: 'stream', isNamed: settings.name !== undefined, settleMs: settle };
+  requireProducerSettings(settings);
+  components.unknownOptions?.check('producer', settings);
+  const { name } = settings;
+  if (name !== undefined) requireName(name);
+  // oxlint-disable-next-line typescript/no-deprecated -- released programs use this name
+  if (settings.settleMs !== undefined) requireOffset('settleMs', settings.settleMs);
+  const settleMs = durationSetting(settings, 'settle', 0, Number.MAX_SAFE_INTEGER) ?? 0;
+  return { mode: 'stream', isNamed: name !== undefined, settleMs };
+}
+
+export function requireBatchOptions(options: AppendBatchOptions): void {
+  // An offset or a second list of records would be ignored.
+  if (typeof options !== 'object' || Array.isArray(options)) {
+    throw invalidCall(`options: expected { expectedOffset?, signal? }, got ${inspect(options, { depth: 0 })}`);
+  }
+  requireAppendOptions(options);
+  if (hasRecordOptions(options)) {
+    throw invalidCall('key, headers and producerTimeMs belong to each record: write [{ value, key }]');
+  }
+}
+
+/** @throws CommitlogError `INVALID_ARGUMENT` */
+export function requireAppendOptions(options: AppendOptions): void {
+  requireAppendOptionNames(options);
+  if (options.expectedOffset !== undefined) requireOffset('expectedOffset', options.expectedOffset);
+  requireSignal(options.signal);
 }
 
 export function hasRecordOptions({ key, headers, producerTimeMs }: AppendOptions): boolean {
   return key !== undefined || headers !== undefined || producerTimeMs !== undefined;
+}
+
+/** @throws CommitlogError `INVALID_ARGUMENT` */
+export function requireOffset(name: string, value: unknown): void {
+  if (isCount(value)) return;
+  throw invalidCall(`${name}: expected a whole number from 0 to 2^53 − 1, got ${String(value)}`);
+}
+
+function isCount(value: unknown): boolean {
+  return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
+}
+
+export function requireFrom(from: ReadFrom): void {
+  if (from === 'start' || from === 'end') return;
+  if (typeof from === 'object' && from !== null) {
+    if ('lineage' in from && from.lineage !== undefined && typeof from.lineage !== 'string') {
+      throw invalidCall(`from.lineage: expected that of an earlier read, got ${inspect(from.lineage)}`);
+    }
+    const count = 'offset' in from ? from.offset : 'last' in from ? from.last : undefined;
+    if (isCount(count) || ('time' in from && Number.isSafeInteger(from.time))) return;
+  }
+  throw invalidCall(
+    `from: expected 'start', 'end', { offset }, { time } or { last }, each a whole number, got ${JSON.stringify(from)}`,
+  );
+}
+
+/** The log accepts names of at most 256 bytes without NUL. */
+function requireName(name: string): void {
+  if (typeof name !== 'string') throw invalidCall(`name: expected text, got ${inspect(name)}`);
+  const bytes = Buffer.byteLength(name);
+  if (bytes >= 1 && bytes <= 256 && !name.includes('\0')) return;
+  throw invalidCall(
+    `the name of a producer must have 1 to 256 bytes without NUL, got ${bytes}: ${JSON.stringify(name.slice(0, 40))}`,
+  );
 }

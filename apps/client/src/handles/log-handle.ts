@@ -28,11 +28,10 @@ import type {
   LookupOptions,
   PartitionedLog,
 } from '../public/commitlog.js';
-import type { Consumer, ConsumerOptions } from '../public/consumer.js';
+import type { Consumer, WorkerSettings } from '../public/consumer.js';
 import type { Groups } from '../public/groups.js';
 import type { Logs, PartitionedLogSettings } from '../public/logs.js';
-import { count } from '../public/option-kinds.js';
-import { checkOptions, readOptions } from '../public/options.js';
+import { optionsCheck, requireSignal } from '../public/options.js';
 import type { Producer, ProducerSettings } from '../public/producer.js';
 import type { Quotas } from '../public/quotas.js';
 import type { InPartition, Reading, ReadOptions } from '../public/reading.js';
@@ -54,13 +53,27 @@ import { LogReading } from '../read/log-reading.js';
 import { ConnectedLogs } from '../table/connected-logs.js';
 import { LogTable } from '../table/log-table.js';
 import { transactorOf } from '../transaction/transactor.js';
-import { hasRecordOptions } from './call-options.js';
+import {
+  hasRecordOptions,
+  requireAppendOptions,
+  requireBatchOptions,
+  requireFrom,
+  requireOffset,
+} from './call-options.js';
 import { lookUpKey } from './key-lookup.js';
 import { hasOtherValue, warnOfMisplacedName } from './misplaced-name.js';
 import { PartitionedView } from './partitioned-log.js';
 import { findPartitions, Partitions } from './partitions.js';
 import { handleProducer } from './producers.js';
 import { RoutedReading } from './routed-reading.js';
+
+const requireReadOptions = optionsCheck<ReadOptions>('from', 'cursor', 'consistency', 'atLeast', 'logId');
+const requireTransactionOptions = optionsCheck<TransactionOptions>('signal');
+const requireGetOptions = optionsCheck<GetOptions>('logId');
+const requireLookupOptions = optionsCheck<LookupOptions<unknown>>('maxBytes', 'allPartitions');
+const requireTableOptions = optionsCheck<TableOptions<unknown>>('maxBytes');
+
+const tableBytesMaxDefault = 256 * 1024 * 1024;
 
 /** A log with values of one type. Several handles may share their connections. */
 export class LogHandle<T> implements Commitlog<T> {
@@ -116,9 +129,10 @@ export class LogHandle<T> implements Commitlog<T> {
 
   append(value: T, options: AppendOptions = {}): Promise<Appended> {
     try {
-      const { components } = this.#scope;
-      checkOptions('append', options, components);
+      requireAppendOptions(options);
       const { expectedOffset, signal } = options;
+      const { components } = this.#scope;
+      components.unknownOptions?.check('append', options);
       if (typeof value === 'string' && hasOtherValue(options, value)) warnOfMisplacedName('append', value, this.#scope);
       const record = recordOf(
         this.#encoder,
@@ -137,8 +151,9 @@ export class LogHandle<T> implements Commitlog<T> {
     options: AppendBatchOptions = {},
   ): Promise<AppendedBatch> {
     try {
+      requireBatchOptions(options);
       const { components } = this.#scope;
-      checkOptions('appendBatch', options, components);
+      components.unknownOptions?.check('appendBatch', options);
       const encoded = recordsOf(records, this.#encoder, components.clock.wallMs());
       return this.#router().appendBatch(encoded, options.expectedOffset, options.signal);
     } catch (error) {
@@ -148,8 +163,9 @@ export class LogHandle<T> implements Commitlog<T> {
 
   delete(key: Uint8Array | string, options: DeleteOptions = {}): Promise<Appended> {
     try {
+      requireAppendOptions(options);
       const { components } = this.#scope;
-      checkOptions('delete', options, components);
+      components.unknownOptions?.check('delete', options);
       // A program that passes options, or has named its log in `connect`, means a key.
       const mayMeanLog = this.name === 'default' && typeof key === 'string' && Object.keys(options).length === 0;
       if (mayMeanLog) warnOfMisplacedName('delete', key, this.#scope);
@@ -163,8 +179,10 @@ export class LogHandle<T> implements Commitlog<T> {
 
   transaction(parts: readonly TransactionPart<T>[], options: TransactionOptions = {}): Promise<Appended[][]> {
     try {
+      requireTransactionOptions(options);
+      requireSignal(options.signal);
       const { components, isClosedToHandles } = this.#scope;
-      checkOptions('transaction', options, components);
+      components.unknownOptions?.check('transaction', options);
       if (isClosedToHandles) throw closed('the log', { outcome: 'not-applied' });
       const transactor = transactorOf(this.#scope);
       const running = transactor.run(transactor.encode(parts, this.#codec), { signal: options.signal });
@@ -181,13 +199,15 @@ export class LogHandle<T> implements Commitlog<T> {
   }
 
   read(options: ReadOptions = {}): Reading<T> {
-    checkOptions('read', options, this.#scope.components);
+    requireReadOptions(options);
+    this.#scope.components.unknownOptions?.check('read', options);
     if (typeof options === 'string') warnOfMisplacedName('read', options, this.#scope);
     const plain = options.cursor === undefined ? this.#read(options) : this.#readWithCursor(options.cursor, options);
     return new RoutedReading(options, { scope: this.#scope, plain, handleOf: (scope) => handleOf(scope, this.#codec) });
   }
 
-  consumer<U = T>(settings: ConsumerOptions<U>): Consumer<U> {
+  consumer<U = T>(settings: WorkerSettings<U>): Consumer<U> {
+    this.#scope.components.unknownOptions?.check('consumer', settings);
     // Without a codec of its own, the consumer has values of this log's type.
     return consumersOf(this.#scope).open(settings, this.#codec as unknown as Codec<U>);
   }
@@ -201,11 +221,13 @@ export class LogHandle<T> implements Commitlog<T> {
 
   #readWithCursor(cursor: string, { from = 'start', onSkipped, ...options }: ReadOptions): Reading<T> {
     requireGroupName('cursor', cursor);
+    requireFrom(from);
     if (typeof from === 'object' && 'last' in from) throw invalidCall('from: { last } cannot be used with a cursor');
     if (onSkipped !== undefined && typeof onSkipped !== 'function') {
       throw invalidCall(`onSkipped: expected a function, got ${typeof onSkipped}`);
     }
-    if (this.#scope.isClosedToHandles) throw closed('the log');
+    // Check the options now, as a read without a cursor does.
+    void this.#read({ ...options, from }).close();
     const { init } = this.#scope;
     return consumersOf(this.#scope).read({
       ...{ cursor, log: init.log, from: wireFrom(from), deadlineMs: init.deadlineMs, signal: options.signal },
@@ -222,6 +244,13 @@ export class LogHandle<T> implements Commitlog<T> {
     const { logId } = options;
     const { from = 'start', follow = false, limit = Number.POSITIVE_INFINITY, consistency, atLeast, signal } = options;
     const isForkSource = options.forkSource === true;
+    requireFrom(from);
+    requireSignal(signal);
+    if (limit !== Number.POSITIVE_INFINITY) requireOffset('limit', limit);
+    if (atLeast !== undefined) requireOffset('atLeast.offset', atLeast.offset);
+    if (consistency !== undefined && consistency !== 'committed' && consistency !== 'linearizable') {
+      throw invalidCall(`consistency: expected 'committed' or 'linearizable', got ${JSON.stringify(consistency)}`);
+    }
     const scope = this.#scope;
     if (scope.isClosedToHandles) throw closed('the log');
     const { readComponents, init } = scope;
@@ -254,10 +283,11 @@ export class LogHandle<T> implements Commitlog<T> {
   }
 
   async get(at: number | (Position & Partial<InPartition>), given: GetOptions = {}): Promise<LogRecord<T>> {
-    checkOptions('get', given, this.#scope.components);
+    requireGetOptions(given);
+    this.#scope.components.unknownOptions?.check('get', given);
     const { signal, logId, forkSource = false } = given;
     const offset = typeof at === 'number' ? at : at?.offset;
-    count.read('offset', offset);
+    requireOffset('offset', offset);
     // The server asks the leader if it does not have the offset.
     const options = {
       from: { offset },
@@ -301,7 +331,7 @@ export class LogHandle<T> implements Commitlog<T> {
 
   log<U = T>(name: string, options?: { readonly codec?: Codec<U> | undefined }): Commitlog<U> {
     if (typeof name !== 'string' || !isLogName(name)) throw invalidCall(logNameProblem(String(name)));
-    checkOptions('log', options ?? undefined, this.#scope.components);
+    this.#scope.components.unknownOptions?.check('log', options);
     const codec = options?.codec;
     if (codec !== undefined) requireCodec(codec, 'encode', 'decode');
     // Without a codec of its own, the log has values of this log's type.
@@ -313,7 +343,7 @@ export class LogHandle<T> implements Commitlog<T> {
     partitions?: number,
     settings: PartitionedLogSettings = {},
   ): Promise<PartitionedLog<T>> {
-    checkOptions('partitioned', partitions === undefined ? (settings ?? {}) : settings, this.#scope.components);
+    this.#scope.components.unknownOptions?.check('partitioned', settings);
     if (partitions === undefined && Object.values(settings ?? {}).some((value) => value !== undefined)) {
       throw invalidCall('partitions: expected a number, because settings are for creating the log');
     }
@@ -324,16 +354,19 @@ export class LogHandle<T> implements Commitlog<T> {
   }
 
   async table<U = T>(name: string, options: TableOptions<U> = {}): Promise<Table<U>> {
+    requireTableOptions(options);
     const { init, components, first } = this.#scope;
-    const { maxBytes } = readOptions('table', options, components);
+    components.unknownOptions?.check('table', options);
     // Without a codec of its own, the table has values of this log's type.
-    const { codec = this.#codec as unknown as Codec<U>, signal } = options;
+    const { codec = this.#codec as unknown as Codec<U>, maxBytes = tableBytesMaxDefault, signal } = options;
     requireCodec(codec, 'encode', 'decode');
+    requireOffset('maxBytes', maxBytes);
+    requireSignal(signal);
     const logs = new ConnectedLogs(named(name), first);
-    const { clock, random, warn, optionWarnings } = components;
+    const { clock, random, warn, unknownOptions } = components;
     const table = new LogTable(
       { name, codec: withNullWarning(codec, name, first), maxBytes, deadlineMs: init.deadlineMs },
-      { logs, clock, random, warn, optionWarnings },
+      { logs, clock, random, warn, unknownOptions },
     );
     await table.load(signal);
     return table;
@@ -344,9 +377,12 @@ export class LogHandle<T> implements Commitlog<T> {
     key: Uint8Array | string,
     options: LookupOptions<U> = {},
   ): Promise<FoundRecord<U> | undefined> {
-    checkOptions('lookup', options, this.#scope.components);
-    const { codec = this.#codec as unknown as Codec<U> } = options;
+    requireLookupOptions(options);
+    this.#scope.components.unknownOptions?.check('lookup', options);
+    const { codec = this.#codec as unknown as Codec<U>, maxBytes, signal } = options;
     requireCodec(codec, 'decode');
+    if (maxBytes !== undefined) requireOffset('maxBytes', maxBytes);
+    requireSignal(signal);
     return await lookUpKey(this.#scope, named(name), key, { ...options, codec });
   }
 

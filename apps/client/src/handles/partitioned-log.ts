@@ -14,7 +14,7 @@ import type {
   KeyedAppendOptions,
   PartitionedLog,
 } from '../public/commitlog.js';
-import { checkOptions } from '../public/options.js';
+import { optionsCheck } from '../public/options.js';
 import type { PartitionedProducer, ProducerSettings } from '../public/producer.js';
 import type { PartitionedReading, PartitionedReadOptions, ReadOptions } from '../public/reading.js';
 import {
@@ -25,9 +25,11 @@ import {
   type Tombstone,
   tombstoneOf,
 } from '../public/record.js';
-import { senderSettingsOf } from './call-options.js';
+import { requireAppendOptions, requireBatchOptions, senderSettingsOf } from './call-options.js';
 import type { OpenSenders, Partitions } from './partitions.js';
 import { producerOf } from './producers.js';
+
+const requireReadOptions = optionsCheck<PartitionedReadOptions>('offsets');
 
 export type HandleOf = <T>(scope: LogScope, codec: Codec<T>) => Commitlog<T>;
 
@@ -70,10 +72,11 @@ export class PartitionedView<T> implements PartitionedLog<T> {
 
   append(value: T, options: AppendOptions = {}): Promise<Placed> {
     try {
-      checkOptions('append', options, this.#log.client.components);
+      requireAppendOptions(options);
       const { expectedOffset, signal } = options;
       const key = optionalKey(options.key);
       if (key === undefined && expectedOffset !== undefined) this.#log.requireOneOrder();
+      this.#log.client.components.unknownOptions?.check('append', options);
       return this.#log.append(recordOf(this.#encoder, value, options, this.#nowMs), expectedOffset, signal, key);
     } catch (error) {
       return rejected(error);
@@ -85,7 +88,8 @@ export class PartitionedView<T> implements PartitionedLog<T> {
     options: AppendBatchOptions = {},
   ): Promise<readonly Placed[]> {
     try {
-      checkOptions('appendBatch', options, this.#log.client.components);
+      requireBatchOptions(options);
+      this.#log.client.components.unknownOptions?.check('appendBatch', options);
       if (options.expectedOffset !== undefined) {
         throw invalidCall('expectedOffset belongs to one partition: use `partitionOf(key).appendBatch`');
       }
@@ -98,7 +102,8 @@ export class PartitionedView<T> implements PartitionedLog<T> {
   delete(key: Uint8Array | string, options: DeleteOptions = {}): Promise<Placed> {
     try {
       requireKey(key);
-      checkOptions('delete', options, this.#log.client.components);
+      requireAppendOptions(options);
+      this.#log.client.components.unknownOptions?.check('delete', options);
       const { headers, producerTimeMs, expectedOffset, signal } = options;
       return this.#log.append(tombstoneOf({ key, headers, producerTimeMs }, this.#nowMs), expectedOffset, signal);
     } catch (error) {
@@ -152,7 +157,7 @@ export class PartitionedView<T> implements PartitionedLog<T> {
 
   /** Refuses options that make sense for only one log. */
   #requireForAll(options: PartitionedReadOptions): void {
-    checkOptions('read', options, this.#log.client.components);
+    requireReadOptions(options);
     const { from, atLeast, logId } = options as ReadOptions;
     if (!('offset' in Object(from)) && atLeast === undefined && logId === undefined) return;
     throw invalidCall(

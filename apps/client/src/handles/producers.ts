@@ -17,13 +17,13 @@ export interface ProducerInit<T> {
 export function producerOf<T, One extends Appended, Many extends One | readonly One[]>(
   { log, name, codec }: ProducerInit<T>,
   { sender, release }: { readonly sender: ProducerSender<One, Many>; readonly release: () => void },
-  { components: { clock, optionWarnings, warnAlways } }: LogScope,
+  { components: { clock, unknownOptions, warnAlways } }: LogScope,
 ): LogProducer<T, One, Many> {
   return new LogProducer(name, {
     sender,
     codec,
     clock,
-    optionWarnings,
+    unknownOptions,
     onWriteFailed: (error) => warnAlways?.(writesFailed(log, error)),
     onOver: release,
   });

@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import { isDeepStrictEqual } from 'node:util';
+import { inspect, isDeepStrictEqual } from 'node:util';
 import { decodeBlocking } from '@commitlog/api/client';
 import { Backoff, sleep, TaskLimit, untilAborted } from '@commitlog/runtime';
 import { askAnyServer } from '../connection/any-server.js';
@@ -7,6 +7,7 @@ import type { LogScope } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
 import { aborted, invalid } from '../failures.js';
 import type { CompactedLog, CompactionRun, CompactOptions, LogDescription, LogDetails } from '../public/logs.js';
+import { requireSignal } from '../public/options.js';
 import { compactionStatusOf } from './log-messages.js';
 import { partitionMissing } from './partitions-client.js';
 
@@ -33,6 +34,10 @@ export async function compactLogs(
   { signal, onProgress }: CompactOptions,
   { scope, describe }: CompactionComponents,
 ): Promise<CompactedLog[]> {
+  requireSignal(signal);
+  if (onProgress !== undefined && typeof onProgress !== 'function') {
+    throw invalid(`onProgress: expected a function, got ${inspect(onProgress, { depth: 0 })}`);
+  }
   const ended = new AbortController();
   // Each partition listens while it pauses.
   setMaxListeners(0, ended.signal);

@@ -7,6 +7,7 @@ import { invalid } from '../failures.js';
 import type { LogChange, LogDescription } from '../public/logs.js';
 import { changeLog, type LogKind, partitionedLogs } from './log-kinds.js';
 import { describedPartitioned } from './log-messages.js';
+import { requirePartitioning } from './partitions-client.js';
 
 /** The requests of one attempt at `logs.change`. */
 export interface PlannedChange {
@@ -16,11 +17,12 @@ export interface PlannedChange {
 }
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */
-export function requireGrowth(change: LogChange): void {
-  const { partitions: _partitions, unordered: _unordered, dryRun, ...others } = change;
+export function requireGrowth({ partitions, unordered = false, dryRun, ...others }: LogChange): void {
   if (dryRun && Object.values(others).some((value) => value !== undefined)) {
     throw invalid(`dryRun: expected only partitions with it, got ${inspect(others)}, which would be changed`);
   }
+  if (partitions !== undefined) requirePartitioning(partitions, {});
+  if (typeof unordered !== 'boolean') throw invalid(`unordered: expected true or false, got ${inspect(unordered)}`);
 }
 
 /** Changes the other settings first: a growth cannot be undone if they are refused. */

@@ -15,13 +15,24 @@ import type {
   LogPartition,
   LogSettings,
   LogState,
+  NameOptions,
   Retention,
 } from '../public/logs.js';
+import { optionsCheck } from '../public/options.js';
+
+const requireLogSettings = optionsCheck<LogSettings>('replicas', 'retention', 'compact', 'archive');
+const requireRetention = optionsCheck<NonNullable<LogSettings['retention']>>('maxAge', 'maxAgeMs', 'maxBytes');
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */
 export function named(name: string): string {
   if (typeof name === 'string' && isLogName(name)) return name;
   throw invalid(logNameProblem(String(name)));
+}
+
+/** The text `'false'` must not skip a guard. */
+export function forceOf({ force }: NameOptions): boolean | undefined {
+  if (force === undefined || typeof force === 'boolean') return force;
+  throw invalid(`force: expected true or false, got ${inspect(force)}`);
 }
 
 /** Checks the result of a function. Its `maxAge` replaces a `maxAgeMs` copied from the log. */
@@ -35,7 +46,11 @@ export function returnedSettings(settings: LogChange): LogChange {
 export function wireSettings(
   settings: LogSettings,
 ): Pick<logsV1.CreateLogRequest, 'replicas' | 'retention' | 'compaction' | 'archive'> {
+  requireLogSettings(settings);
   const { replicas, retention, compact, archive } = settings;
+  if (replicas !== undefined && ![1, 3, 5].includes(replicas)) {
+    throw invalid(`replicas: expected 1, 3 or 5, got ${String(replicas)}`);
+  }
   return {
     replicas,
     retention: wireRetention(retention),
@@ -50,6 +65,7 @@ function wireRetention(retention: LogSettings['retention']): logsV1.Retention | 
   if (typeof retention !== 'object' || retention === null) {
     throw invalid(`retention: expected an object such as { maxAge: '30d' }, got ${inspect(retention)}`);
   }
+  requireRetention(retention);
   const {
     maxAge,
     maxAgeMs = maxAge === undefined ? undefined : msOf('retention.maxAge', maxAge),

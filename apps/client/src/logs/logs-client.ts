@@ -20,7 +20,8 @@ import type {
   NameOptions,
   NewLogSettings,
 } from '../public/logs.js';
-import { checkOptions, readOptions } from '../public/options.js';
+import { optionsCheck, requireOptions } from '../public/options.js';
+import { requireSettings } from '../public/settings.js';
 import type { Token, TokenSettings } from '../public/tokens.js';
 import { compactLogs } from './compaction-runs.js';
 import { grow, type PlannedChange, requireGrowth } from './growth.js';
@@ -29,6 +30,7 @@ import {
   compactionStatusOf,
   described,
   describedPartitioned,
+  forceOf,
   named,
   requireCreated,
   returnedSettings,
@@ -49,6 +51,9 @@ interface Found {
   readonly revision: bigint | undefined;
 }
 
+const requireNewLogSettings = optionsCheck<NewLogSettings>('contentType', 'ttl', 'partitions');
+const requireTokenSettings = optionsCheck<TokenSettings>('ttl', 'groups', 'adminGroups');
+
 /** A deleted log that forks read keeps its name, so it is listed with the existing logs. */
 const withForkSources = { deleted: false, forkSources: true };
 
@@ -65,8 +70,10 @@ export class LogsClient implements Logs {
   }
 
   async create(name: string, settings: NewLogSettings = {}): Promise<LogDescription> {
-    checkOptions('logs.create', settings, this.#scope.components);
+    requireNewLogSettings(settings);
+    this.#scope.components.unknownOptions?.check('logs.create', settings);
     const { ifMissing = false } = settings;
+    if (typeof ifMissing !== 'boolean') throw invalid(`ifMissing: expected true or false, got ${inspect(ifMissing)}`);
     try {
       return await this.#create(name, settings);
     } catch (refusal) {
@@ -83,7 +90,7 @@ export class LogsClient implements Logs {
     if (partitions !== undefined) return await this.#createPartitioned(name, partitions, settings);
     if (hash !== undefined) throw invalid('hash: expected it only together with `partitions`');
     const ttlMs = ttl === undefined ? undefined : BigInt(msOf('ttl', ttl));
-    const request = { log: named(name), ...wireSettings(settings), contentType, ttlMs, force: settings.force };
+    const request = { log: named(name), ...wireSettings(settings), contentType, ttlMs, force: forceOf(settings) };
     const { log } = await this.#call((client, how) => client.createLog(request, how));
     if (log?.contentType === undefined && (contentType !== undefined || ttl !== undefined)) {
       throw settingsIgnored(name, 'type and time to live');
@@ -100,12 +107,13 @@ export class LogsClient implements Logs {
   }
 
   async adopt(name: string, options: AdoptOptions): Promise<LogDescription> {
-    checkOptions('logs.adopt', options, this.#scope.components);
+    this.#scope.components.unknownOptions?.check('logs.adopt', options);
     return describedPartitioned(await adoptPartitions(this.#scope, name, options));
   }
 
   async *list(options: ListOptions = {}): AsyncGenerator<LogDescription, void, undefined> {
-    checkOptions('logs.list', options, this.#scope.components);
+    requireOptions(options);
+    this.#scope.components.unknownOptions?.check('logs.list', options);
     const { prefix = '', deleted = false, forkSources, partitioned = false, sizes } = options;
     // For each page with sizes, the server may have to ask the other nodes.
     const limit = sizes ? sizedPageLogs : 0;
@@ -130,7 +138,8 @@ export class LogsClient implements Logs {
 
   async change(name: string, settings: Parameters<Logs['change']>[1]): Promise<LogDescription> {
     const requestOf = (wanted: LogChange): logsV1.ChangeLogRequest => {
-      checkOptions('logs.change', wanted, this.#scope.components);
+      requireSettings(wanted, "{ retention: { maxAge: '30d' } }");
+      this.#scope.components.unknownOptions?.check('logs.change', wanted);
       requireGrowth(wanted);
       const { compact } = wanted;
       const enablesCompaction = typeof compact === 'boolean' ? compact : compact?.enable;
@@ -160,8 +169,12 @@ export class LogsClient implements Logs {
   }
 
   async trim(name: string, options: { readonly before: number }): Promise<number> {
-    checkOptions('logs.trim', options ?? {}, this.#scope.components);
-    const request = { log: named(name), beforeOffset: BigInt(options.before) };
+    this.#scope.components.unknownOptions?.check('logs.trim', options);
+    const before = options?.before;
+    if (!(Number.isSafeInteger(before) && before >= 0)) {
+      throw invalid(`before: expected a whole number from 0 to 2^53 − 1, got ${String(before)}`);
+    }
+    const request = { log: named(name), beforeOffset: BigInt(before) };
     const describe = this.#describer(name);
     const readCondition = async (how: CallTimeout): Promise<Condition> => {
       const { id, partitions } = (await describe(how)).log;
@@ -178,12 +191,13 @@ export class LogsClient implements Logs {
   }
 
   async compact(name: string, options: CompactOptions = {}): Promise<readonly CompactedLog[]> {
-    checkOptions('logs.compact', options, this.#scope.components);
+    requireOptions(options);
+    this.#scope.components.unknownOptions?.check('logs.compact', options);
     return await compactLogs(options, { scope: this.#scope, describe: () => this.describe(name) });
   }
 
   async delete(name: string, options?: unknown): Promise<DeletedLog> {
-    checkOptions('logs.delete', options ?? undefined, this.#scope.components);
+    this.#scope.components.unknownOptions?.check('logs.delete', options);
     const remove: Call<DeletedLog, Found> = async (client, how, { kind, log: { forks }, revision }) => ({
       ...(await kind.delete(client, { log: name, unchangedSince: revision }, how)),
       ...(forks && { forks }),
@@ -192,21 +206,23 @@ export class LogsClient implements Logs {
   }
 
   async undelete(name: string, options: NameOptions & { readonly as?: string } = {}): Promise<LogDescription> {
-    checkOptions('logs.undelete', options, this.#scope.components);
+    requireOptions(options);
+    this.#scope.components.unknownOptions?.check('logs.undelete', options);
     const { as } = options;
-    const request = { log: named(name), newName: as === undefined ? '' : named(as), force: options.force };
+    const request = { log: named(name), newName: as === undefined ? '' : named(as), force: forceOf(options) };
     const undelete: Call<LogDescription, LogKind> = (client, how, kind) => kind.undelete(client, request, how);
     return await this.#call(undelete, { isRepeatable: false, readCondition: (how) => this.#lastDeleted(name, how) });
   }
 
   async purge(name: string, options: { readonly id?: string } = {}): Promise<readonly string[]> {
-    checkOptions('logs.purge', options, this.#scope.components);
+    requireOptions(options);
     const log = named(name);
     const { id, ...others } = options;
     // A misspelled option would erase all logs with the name.
     if ((id !== undefined && typeof id !== 'string') || (id === undefined && Object.keys(others).length > 0)) {
       throw invalid(`options: expected { id } with the id of a deleted log, got ${inspect(options)}`);
     }
+    this.#scope.components.unknownOptions?.check('logs.purge', options);
     const purged: string[] = [];
     const partitionedIds = await this.#deletedIds(log, { partitioned: true });
     // A log that forks read comes first: it joins the others when its last fork is deleted.
@@ -223,14 +239,16 @@ export class LogsClient implements Logs {
   }
 
   async createToken(settings: TokenSettings): Promise<Token> {
-    const { ttl } = readOptions('logs.createToken', settings, this.#scope.components);
-    const { logs, allow, groups = [], adminGroups = [] } = settings;
+    requireSettings(settings, "{ logs: 'chat/*', allow: 'consume' }");
+    requireTokenSettings(settings);
+    this.#scope.components.unknownOptions?.check('logs.createToken', settings);
+    const { logs, allow, groups = [], adminGroups = [], ttl = '1h' } = settings;
     const request = {
       logs: [logs].flat(),
       actions: [allow].flat(),
       groups: [groups].flat(),
       adminGroups: [adminGroups].flat(),
-      ttlMs: BigInt(ttl),
+      ttlMs: BigInt(msOf('ttl', ttl)),
     };
     const { token, expireTimeMs, logs: covered } = await this.#call((client, how) => client.createToken(request, how));
     return { token, expireTimeMs: Number(expireTimeMs), logs: covered.length > 0 ? covered : request.logs };

@@ -7,15 +7,17 @@ import {
   type PartitionLayout,
   partitioningOf,
   partitionName,
+  partitionsMax,
 } from '@commitlog/api/client';
 import { askAnyServer, type CallTimeout } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
 import { isOfEarlierRelease } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
-import type { AdoptOptions, NewLogSettings } from '../public/logs.js';
-import { partitionCount } from '../public/option-kinds.js';
-import { named, requireCreated, wireSettings } from './log-messages.js';
+import type { AdoptOptions, NewLogSettings, PartitionedLogSettings } from '../public/logs.js';
+import { optionsCheck } from '../public/options.js';
+import { requireSettings } from '../public/settings.js';
+import { forceOf, named, requireCreated, wireSettings } from './log-messages.js';
 
 /** A partitioned log that has all of its partitions. */
 export interface OpenPartitions extends PartitionLayout {
@@ -23,6 +25,8 @@ export interface OpenPartitions extends PartitionLayout {
   readonly partitioned?: logsV1.PartitionedLogDescription | undefined;
   readonly logs: readonly logsV1.LogDescription[];
 }
+
+const requirePartitionedSettings = optionsCheck<PartitionedLogSettings>('hash', 'contentType');
 
 /**
  * Succeeds if the log exists with these settings. Partitions that were created before the end of an
@@ -35,10 +39,10 @@ export async function createPartitioned(
   settings: NewLogSettings,
   { refusesOrdinaryLogs }: { readonly refusesOrdinaryLogs?: boolean } = {},
 ): Promise<OpenPartitions> {
-  partitionCount.read('partitions', partitions);
+  requirePartitioning(partitions, settings);
   const { hash, contentType, ttl } = settings;
   if (ttl !== undefined) throw invalid('ttl: expected none, because partitions would expire one by one. Use retention');
-  const request = { name: named(name), partitions, ...wireSettings(settings), force: settings.force };
+  const request = { name: named(name), partitions, ...wireSettings(settings), force: forceOf(settings) };
   const isBasic =
     hash !== 'murmur2' && contentType === undefined && (request.compaction ?? request.archive?.afterMs) === undefined;
   const { logs } = scope;
@@ -73,7 +77,9 @@ export async function adoptPartitions(
   name: string,
   options: AdoptOptions,
 ): Promise<logsV1.PartitionedLogDescription | undefined> {
+  requireSettings(options, '{ partitions: 8 }');
   const { partitions, hash } = options;
+  requirePartitioning(partitions, options);
   const request = { name: named(name), partitions, hash };
   const call = (how: CallTimeout) => scope.logs.adoptPartitions(request, how);
   return (await askAnyServer(scope, call, { feature: 'adopt partitions' })).partitioned;
@@ -116,4 +122,13 @@ function opened({ partitioned, logs }: Pick<OpenPartitions, 'partitioned' | 'log
   const generationEnds = logs.map(({ partition }) => partition?.growth?.generationEnds.map(Number) ?? []);
   if (isPartitionHash(hash)) return { partitioned, logs, partitioning: partitioningOf(counts, hash), generationEnds };
   throw new CommitlogError('UNSUPPORTED', `this client does not know the hash ${inspect(hash)} of the log: upgrade it`);
+}
+
+export function requirePartitioning(partitions: number, settings: PartitionedLogSettings): void {
+  if (!(Number.isSafeInteger(partitions) && partitions >= 1 && partitions <= partitionsMax)) {
+    throw invalid(`partitions: expected a whole number from 1 to ${partitionsMax}, got ${inspect(partitions)}`);
+  }
+  requirePartitionedSettings(settings);
+  if (settings.hash === undefined || isPartitionHash(settings.hash)) return;
+  throw invalid(`hash: expected 'crc32' or 'murmur2', got ${inspect(settings.hash)}`);
 }

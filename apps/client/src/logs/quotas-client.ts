@@ -2,7 +2,7 @@ import { inspect } from 'node:util';
 import { askAnyServer, type CallTimeout } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
 import { invalid } from '../failures.js';
-import { requireWithin } from '../public/option-kinds.js';
+import { requireWithin } from '../public/options.js';
 import type { QuotaKind, QuotaList, Quotas, ThrottledSubject } from '../public/quotas.js';
 
 /** Manages quotas through any server of the cluster. */

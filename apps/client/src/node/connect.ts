@@ -1,22 +1,32 @@
 import { hostname } from 'node:os';
-import { ChannelCredentials, ClientTls, pemFiles, type TlsMaterial } from '@commitlog/api/client';
+import { inspect } from 'node:util';
+import {
+  ChannelCredentials,
+  ClientTls,
+  isLogName,
+  logNameProblem,
+  pemFiles,
+  type TlsMaterial,
+} from '@commitlog/api/client';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
 import { LogScope } from '../connection/log-scope.js';
-import type { CommitlogError } from '../errors.js';
+import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
 import { LogHandle } from '../handles/log-handle.js';
 import { bytes, type Codec, requireCodec } from '../public/codec.js';
 import type { Commitlog } from '../public/commitlog.js';
-import { OptionWarnings } from '../public/option-table.js';
-import { readOptions } from '../public/options.js';
-import { type ConnectSettings, serversOf, type TlsSettings } from '../public/settings.js';
+import { durationSetting } from '../public/duration.js';
+import { optionsCheck, requireWithin } from '../public/options.js';
+import { type ConnectSettings, requireSettings, serversOf, type TlsSettings } from '../public/settings.js';
+import { UnknownOptions } from '../public/unknown-options.js';
 import { callerClock } from './clock.js';
 import { ConsumerObservation } from './consumer-observation.js';
 import { observeAppends, observeCluster, observeReads } from './observation.js';
 import { observeCalls, tracedRecord } from './trace-context.js';
 import { WeakValues } from './weak-values.js';
 
-const optionWarnings = new OptionWarnings((message) =>
+const requireConnectSettings = optionsCheck<Pick<ConnectSettings, 'log'>>('log');
+const unknownOptions = new UnknownOptions((message) =>
   process.emitWarning(message, { type: 'CommitlogWarning', code: 'INVALID_ARGUMENT' }),
 );
 
@@ -29,15 +39,29 @@ const optionWarnings = new OptionWarnings((message) =>
  * ```
  *
  * @throws CommitlogError `INVALID_ARGUMENT` for invalid settings or certificates. Unless `lazy`:
- * `UNAVAILABLE` if no server responds within `deadline`, and at once if the TLS settings do not
+ * `UNAVAILABLE` if no server responds within `deadlineMs`, and at once if the TLS settings do not
  * fit. If `log` is set: `PERMISSION_DENIED` without a grant for it; `LOG_NOT_FOUND`, with the names
  * of logs that this client may use
  */
 export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Promise<Commitlog<T>> {
-  const values = readOptions('connect', settings, { optionWarnings });
-  const { log, deadline: deadlineMs, pendingBytesMax, compression, traceHeaders } = values;
-  const { lazy, zone } = settings;
+  requireSettings(settings, "{ servers: 'n1.example:7654', tls }");
+  requireConnectSettings(settings);
+  unknownOptions.check('connect', settings);
+  const { log = 'default', pendingBytesMax = 16 * mebibyte, lazy = false } = settings;
+  const { compression = 'none', traceHeaders = false, zone } = settings;
   const servers = serversOf(settings.servers);
+  if (typeof log !== 'string') throw invalid(`log: expected a name as text, got ${String(log)}`);
+  if (!isLogName(log)) throw invalid(`log: ${logNameProblem(log)}`);
+  const deadlineMs = durationSetting(settings, 'deadline', 1);
+  requireWithin('pendingBytesMax', pendingBytesMax, 2 * mebibyte, 2 ** 40);
+  if (compression !== 'none' && compression !== 'lz4') {
+    const message = `compression: expected "none" or "lz4", got ${JSON.stringify(compression)}`;
+    throw new CommitlogError('INVALID_ARGUMENT', message);
+  }
+  if (typeof traceHeaders !== 'boolean')
+    throw invalid(`traceHeaders: expected true or false, got a value of the type ${typeof traceHeaders}`);
+  if (zone !== undefined && !(typeof zone === 'string' && /^[A-Za-z0-9._-]{1,64}$/.test(zone)))
+    throw invalid(`zone: expected 1 to 64 letters, digits, ".", "_" or "-", got ${inspect(zone)}`);
   // Without a codec, `T` is bytes.
   const codec = settings.codec ?? (bytes() as unknown as Codec<T>);
   requireCodec(codec, 'encode', 'decode');
@@ -65,7 +89,7 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
       consumerObserver: (group) => new ConsumerObservation(group, traceHeaders),
       readObserver: observeReads,
       ...(traceHeaders && { withTrace: tracedRecord }),
-      optionWarnings,
+      unknownOptions,
       warn,
       warnAlways,
       onCluster: observeCluster,
@@ -82,6 +106,8 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
   }
   return client;
 }
+
+const mebibyte = 1024 * 1024;
 
 /** The messages of the warnings so far, of all clients. */
 const warned = new Set<string>();

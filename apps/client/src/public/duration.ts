@@ -1,12 +1,16 @@
 import { inspect } from 'node:util';
 import { isWithoutUnit, parseQuantity, timeUnits } from '@commitlog/runtime';
 import { invalid } from '../failures.js';
+import { requireWithin } from './options.js';
 
 type Amount = `${number}${'ms' | 's' | 'm' | 'min' | 'h' | 'd' | 'w'}`;
 type AmountInWords = `${number} ${'second' | 'minute' | 'hour' | 'day' | 'week'}${'' | 's'}`;
 
 /** A duration, such as `30d`, `1h30m` or `7 days`. */
 export type Duration = Amount | `${Amount}${Amount}` | AmountInWords;
+
+/** The longest delay of a timer in Node.js: almost 25 days. */
+const timerMsMax = 2 ** 31 - 1;
 
 /**
  * Reads a duration as the command line and the nodes do, but requires a unit: `maxAge: '30'` must
@@ -15,8 +19,39 @@ export type Duration = Amount | `${Amount}${Amount}` | AmountInWords;
  * @param name of the setting, for the message
  * @throws CommitlogError `INVALID_ARGUMENT`
  */
-export function msOf(name: string, text: unknown): number {
+export function msOf(name: string, text: string): number {
   const ms = typeof text === 'string' && !isWithoutUnit(text) ? parseQuantity(text, timeUnits) : undefined;
   if (ms !== undefined && Number.isFinite(ms)) return ms;
   throw invalid(`${name}: expected a duration such as '30d' or '12h', got ${inspect(text)}`);
+}
+
+/** As {@link msOf}, for a setting with a range. */
+export function msWithin(name: string, text: string, minMs: number, maxMs: number = timerMsMax): number {
+  const ms = msOf(name, text);
+  if (ms >= minMs && ms <= maxMs) return ms;
+  throw invalid(`${name}: expected a duration from ${minMs} to ${maxMs} ms, got ${inspect(text)}, which is ${ms} ms`);
+}
+
+/**
+ * Reads a setting that has two forms, such as `delay: '1s'` and `delayMs: 1000`. Programs for
+ * releases without the first form may have a field of their own with its name. So the second form
+ * wins, and a value that is not text only causes the warning of `UnknownOptions`.
+ *
+ * @returns the duration in ms, or `undefined` if it is not set
+ * @throws CommitlogError `INVALID_ARGUMENT`
+ */
+export function durationSetting<Settings extends object>(
+  settings: Settings,
+  name: keyof Settings & string,
+  minMs: number,
+  maxMs: number = timerMsMax,
+): number | undefined {
+  const text = settings[name];
+  const ms = (settings as Record<string, unknown>)[`${name}Ms`];
+  if (ms === undefined) return typeof text === 'string' ? msWithin(name, text, minMs, maxMs) : undefined;
+  if (typeof ms === 'string' && !isWithoutUnit(ms)) {
+    throw invalid(`${name}Ms: expected a whole number, got ${inspect(ms)}: use \`${name}\` for a duration with a unit`);
+  }
+  requireWithin(`${name}Ms`, ms as number, minMs, maxMs);
+  return ms as number;
 }

@@ -1,4 +1,5 @@
 import type { Buffer } from 'node:buffer';
+import { inspect } from 'node:util';
 import { invalid } from '../failures.js';
 import type { Codec } from './codec.js';
 import type { Duration } from './duration.js';
@@ -67,6 +68,15 @@ export interface TlsSettings {
   readonly cert: string | Buffer;
   /** Private key of the certificate. A file that other users can read is refused. */
   readonly key: string | Buffer;
+}
+
+/**
+ * @param example valid settings, for the message
+ * @throws CommitlogError `INVALID_ARGUMENT`
+ */
+export function requireSettings(settings: unknown, example: string): void {
+  if (typeof settings === 'object' && settings !== null) return;
+  throw invalid(`expected settings such as ${example}, got ${inspect(settings)}`);
 }
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */

@@ -5,8 +5,7 @@ import { Backoff, type Clock, type Random, sleep } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { aborted, closed, invalidCall, outdatedValues, thrownMessage } from '../failures.js';
 import type { Codec } from '../public/codec.js';
-import type { OptionWarnings } from '../public/option-table.js';
-import { checkOptions } from '../public/options.js';
+import { type OptionWarnings, requireOptions, requireSignal } from '../public/options.js';
 import { recordOf, tombstoneOf } from '../public/record.js';
 import type { Table, TableChange } from '../public/table.js';
 import { Changes } from '../waiting/changes.js';
@@ -29,7 +28,7 @@ export interface LogTableComponents {
   readonly clock: Clock;
   readonly random: Random;
   readonly warn?: ((problem: CommitlogError) => void) | undefined;
-  readonly optionWarnings?: OptionWarnings | undefined;
+  readonly unknownOptions?: OptionWarnings | undefined;
 }
 
 /** Room for waiting changes besides those of loading again, which can replace every row. */
@@ -117,7 +116,7 @@ export class LogTable<T> implements Table<T> {
   set(key: Uint8Array | string, value: T, options?: unknown): Promise<void> {
     const { codec, maxBytes } = this.#settings;
     return this.#write(key, (bytes, nowMs) => {
-      checkOptions('table.set', options ?? undefined, this.#with);
+      this.#with.unknownOptions?.check('table.set', options);
       const record = recordOf(codec, value, { key: bytes }, nowMs);
       if (!(record.value instanceof Uint8Array)) {
         throw invalidCall(`value: expected bytes, or a codec such as json(), got ${inspect(value, { depth: 0 })}`);
@@ -132,13 +131,15 @@ export class LogTable<T> implements Table<T> {
 
   delete(key: Uint8Array | string, options?: unknown): Promise<void> {
     return this.#write(key, (bytes, nowMs) => {
-      checkOptions('table.delete', options ?? undefined, this.#with);
+      this.#with.unknownOptions?.check('table.delete', options);
       return tombstoneOf({ key: bytes }, nowMs);
     });
   }
 
   changes(options: { readonly signal?: AbortSignal | undefined } = {}): AsyncIterableIterator<TableChange<T>> {
-    checkOptions('table.changes', options, this.#with);
+    requireOptions(options);
+    this.#with.unknownOptions?.check('table.changes', options);
+    requireSignal(options.signal);
     if (this.#end !== undefined) throw this.#end;
     const feed: ChangeFeed<T> = new ChangeFeed(
       { bytesMax: 2 * this.#settings.maxBytes + spareChangeBytes, signal: options.signal },

@@ -5,7 +5,7 @@ import { recordsOf, requireValidKeys } from '../append/batch-records.js';
 import { invalidCall, needsOnePartition, unencodable } from '../failures.js';
 import type { OpenPartitions } from '../logs/partitions-client.js';
 import { type Codec, requireCodec } from '../public/codec.js';
-import { requireWithin } from '../public/option-kinds.js';
+import { requireWithin } from '../public/options.js';
 import { type Appended, copyOfRecord } from '../public/record.js';
 import type { TransactionPart } from '../public/transactions.js';
 

@@ -4,8 +4,7 @@ import { senderSettingsOf } from '../../src/handles/call-options.js';
 import { bytes, connect, retryLater } from '../../src/index.js';
 import type { ConsumerOptions } from '../../src/public/consumer.js';
 import { type Duration, msOf } from '../../src/public/duration.js';
-import { OptionWarnings } from '../../src/public/option-table.js';
-import { checkOptions } from '../../src/public/options.js';
+import { UnknownOptions } from '../../src/public/unknown-options.js';
 import { verdictOf } from '../../src/public/verdicts.js';
 
 const checked = (settings: Partial<ConsumerOptions<Uint8Array>>) =>
@@ -13,7 +12,7 @@ const checked = (settings: Partial<ConsumerOptions<Uint8Array>>) =>
 
 function warningsOf(settings: object): string[] {
   const warnings: string[] = [];
-  checkOptions('consumer', settings, { optionWarnings: new OptionWarnings((message) => warnings.push(message)) });
+  new UnknownOptions((message) => warnings.push(message)).check('consumer', settings);
   return warnings;
 }
 
@@ -49,7 +48,6 @@ it('accepts a number under the former name of each duration', () => {
 });
 
 it.each<[NonNullable<ConsumerOptions<unknown>['retry']>, number, number]>([
-  [{}, 100, 10_000],
   [{ first: '1s' }, 1000, 10_000],
   [{ first: '1min' }, 60_000, 60_000],
   [{ max: '1s' }, 100, 1000],

@@ -77,7 +77,6 @@ test.each<[Call, object]>([
   ['append', { comment: 'a' }],
   ['append', { log: 'in', logId: 'a', attempt: 1 }],
   ['append', { key: 'a', value, log_id: 7 }],
-  ['get', { signal: null }],
   ['logs.trim', { dryRun: false }],
   ['groups.reset', { comment: 'a' }],
   ['groups.reset', { dryRun: true, 'dry-run': true }],
@@ -85,20 +84,6 @@ test.each<[Call, object]>([
 ])('%s accepts %o', async (name, options) => {
   const code = expect.stringMatching(/^(DEADLINE_EXCEEDED|UNAVAILABLE)$/);
   await expect(call(name, options)).rejects.toMatchObject({ code });
-});
-
-test.each<Call>(['logs.delete', 'groups.describe'])('%s accepts null as its options', async (name) => {
-  const code = expect.stringMatching(/^(DEADLINE_EXCEEDED|UNAVAILABLE)$/);
-  await expect(call(name, null)).rejects.toMatchObject({ code });
-});
-
-test('checks an option that is a getter of a class', async () => {
-  class Options {
-    get expectedOffset(): number {
-      return -1;
-    }
-  }
-  await expect(call('append', new Options())).rejects.toThrow('expectedOffset: expected a whole number');
 });
 
 test.each<[Call, object]>([
