@@ -113,10 +113,13 @@ export class GroupsClient implements Groups {
     const { to, logs = [], dryRun = false } = options;
     const names = typeof logs === 'string' ? [logs] : [...logs];
     const request = { group: named(name), to: wireFrom(to, 'to'), isDryRun: dryRun };
-    const expanded = (await Promise.all(names.map((each) => expandLetters(this.#scope, each)))).flat();
-    const { logs: moved } = await this.#call(
-      (client, how, condition) => client.resetGroup({ ...request, logs: expanded, ...condition }, how),
-      { readCondition: (how) => this.#unchanged(how) },
+    const resetLogs = (wanted: string[]): Promise<groupsV1.ResetGroupResponse> =>
+      this.#call((client, how, condition) => client.resetGroup({ ...request, logs: wanted, ...condition }, how), {
+        readCondition: (how) => this.#unchanged(how),
+      });
+    // The names come first, because a log may have one although the client cannot list that log.
+    const { logs: moved } = await resetLogs(names).catch(async (refusal: unknown) =>
+      resetLogs(await expandLetters(this.#scope, names, refusal)),
     );
     return moved.map(({ log, oldCursor, newCursor, repeated }) => ({
       log,

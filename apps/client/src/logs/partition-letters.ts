@@ -12,6 +12,8 @@ import type { Following } from './partition-watch.js';
  */
 
 const suffix = '.dead';
+/** How a server refuses that name in a call that needs logs. */
+const refusalCodes = ['LOG_NOT_FOUND', 'PERMISSION_DENIED'] as const;
 /** Interval at which a read with `follow` looks for new dead-letter logs. */
 const listEveryMs = 1000;
 
@@ -24,7 +26,7 @@ interface LetterLog {
 
 /** Whether a server refuses a call for one log in this way, if its name stands for several. */
 export function mayNameLetters({ init }: LogScope, refusal: unknown): boolean {
-  return init.log.endsWith(suffix) && hasErrorCode(refusal, 'LOG_NOT_FOUND', 'PERMISSION_DENIED');
+  return init.log.endsWith(suffix) && hasErrorCode(refusal, ...refusalCodes);
 }
 
 /** @returns `undefined` unless the part before the suffix is the name of a partitioned log */
@@ -40,11 +42,20 @@ export async function findLetters({ first }: LogScope, lettersName: string): Pro
   return undefined;
 }
 
-/** The dead-letter logs that a name stands for. Without any, or if a log has it, only that name. */
-export async function expandLetters(scope: LogScope, name: string): Promise<readonly string[]> {
-  const letters = typeof name === 'string' && name.endsWith(suffix) ? await findLetters(scope, name) : undefined;
-  const logs = letters?.current.logs ?? [];
-  return logs.length === 0 || (await findLog(scope, name)) !== undefined ? [name] : logs.map(({ log }) => log);
+/**
+ * Replaces each name that stands for the dead letters of partitions with the names of those logs.
+ *
+ * @param refusal the error of a call with these names. It is thrown if they contain no such name
+ */
+export async function expandLetters(scope: LogScope, names: readonly string[], refusal: unknown): Promise<string[]> {
+  if (!hasErrorCode(refusal, ...refusalCodes)) throw refusal;
+  const expand = async (name: string): Promise<readonly string[]> => {
+    const logs = (name.endsWith(suffix) ? await findLetters(scope, name) : undefined)?.current.logs ?? [];
+    return logs.length === 0 || (await findLog(scope, name)) !== undefined ? [name] : logs.map(({ log }) => log);
+  };
+  const expanded = (await Promise.all(names.map(expand))).flat();
+  if (names.every((name) => expanded.includes(name))) throw refusal;
+  return expanded;
 }
 
 /** Finds the dead-letter logs of a partitioned log, as a `PartitionWatch` finds partitions. */

@@ -2,6 +2,7 @@ import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { partitionOf } from '@commitlog/api/client';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type Commitlog, connect, json, text } from '../../src/index.js';
+import { LogsClient } from '../../src/logs/logs-client.js';
 
 let cluster: TestCluster;
 let client: Commitlog<string>;
@@ -248,6 +249,17 @@ test('one name reads the dead letters of all partitions', async () => {
   await expect(all(letters.read({ from: { offset: 0 } }))).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
   await expect(letters.get(0)).rejects.toThrow(`"${name}/0.dead"`);
   await expect(all(client.log('missing.dead').read())).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+});
+
+test('a reset takes a log with the name of dead letters, also if it cannot list logs', async () => {
+  const { name } = await newLog(2);
+  await client.logs.create(`${name}.dead`);
+  const list = vi.spyOn(LogsClient.prototype, 'list').mockImplementation(() => {
+    throw new Error('this release cannot list partitioned logs');
+  });
+  onTestFinished(() => list.mockRestore());
+  const moved = await client.groups.reset(name, { to: 'start', logs: [`${name}.dead`] });
+  expect(moved).toMatchObject([{ log: `${name}.dead` }]);
 });
 
 test.each(['signal', 'client'])('a read that waits for the first dead letter ends with its %s', async (kind) => {
