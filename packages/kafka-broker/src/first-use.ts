@@ -81,14 +81,18 @@ export class FirstUse {
     if (internalTopics.includes(name)) return "Commitlog does not have Kafka's internal topics";
     const create = `create it with \`commitlog log create ${name} --partitions ${partitions} --hash murmur2\``;
     const count = atFirstUse === 'partitioned' ? partitions : undefined;
+    const source = await sourceOfLetters(name, client);
     const mayProduce = client.session.permissions.may('produce', { name, count });
     if (atFirstUse === 'nothing' || !mayProduce) {
       if (await wasDeleted(name, client))
         return `it was deleted, and \`commitlog log undelete ${name}\` brings it back`;
+      if (source?.partitioned !== undefined) {
+        return 'it stands for the dead letters of all partitions, which Kafka clients cannot read. A topic with this name would hide them from the SDK and the command line';
+      }
       if (atFirstUse === 'nothing') return `${create}, or turn on the setting kafka.auto-create`;
       return `${create}, or allow the client to produce to "${count === undefined ? name : `${name}/*`}"`;
     }
-    if (count !== undefined && (await isForDeadLetters(name, client))) {
+    if (count !== undefined && source !== undefined && source.partitioned === undefined) {
       return `its name is kept for dead letters, and the first one creates it. For a topic of your own, ${create}`;
     }
     const nowMs = this.#clock.monotonicMs();
@@ -150,12 +154,12 @@ async function wasDeleted(name: string, { session }: Client): Promise<boolean> {
   return (await session.logs.partitioned.find(name, { hasDeleted: true }))?.deletedMs !== undefined;
 }
 
-/** Whether the dead letters of a plain log that the client may use would get this name. */
-async function isForDeadLetters(name: string, { topics }: Client): Promise<boolean> {
-  if (!name.endsWith(deadSuffix)) return false;
+/** The topic whose dead letters have this name, if the client may use it. */
+async function sourceOfLetters(name: string, { topics }: Client): Promise<Topic | undefined> {
+  if (!name.endsWith(deadSuffix)) return undefined;
   const source = name.slice(0, -deadSuffix.length);
   const found = (await topics.findEach([source])).get(source)!;
-  return !(found instanceof KafkaError) && found.partitioned === undefined;
+  return found instanceof KafkaError ? undefined : found;
 }
 
 function ignoreMissing(error: unknown): undefined {

@@ -45,7 +45,11 @@ export async function withStreamErrors<T>(work: () => Promise<T>): Promise<T> {
 export function streamErrorOf(cause: unknown): unknown {
   if (cause instanceof MissingStream) {
     if (cause.hasForks) return new StreamError('deleted', cause.message);
-    return new StreamError('not-found', `${cause.message}: create it with PUT`);
+    // A new stream with such a name would hide the dead letters of partitions.
+    const advice = String(cause.metadata.log).endsWith('.dead')
+      ? 'a log gets a dead-letter stream with its first letter, and each partition has its own: NAME/0.dead and so on'
+      : 'create it with PUT';
+    return new StreamError('not-found', `${cause.message}: ${advice}`);
   }
   if (!(cause instanceof ApiError)) return cause;
   const { message, retryAfterMs } = cause;

@@ -83,6 +83,13 @@ it('advises to undelete a deleted topic, instead of creating it', async () => {
   expect(warningsAbout('mistake')).toEqual([expect.stringContaining('log undelete mistake`')]);
 });
 
+it('does not advise a topic that would hide the dead letters of partitions', async () => {
+  const single = await nodeWith({ 'kafka.auto-create': false });
+  await session(single).logs.partitioned.open('parcels', { count: 2, settings: {} });
+  expect(await use('parcels.dead', single)).toMatchObject({ errorCode: unknown });
+  expect(warningsAbout('parcels.dead')).toEqual([expect.stringContaining('would hide them')]);
+});
+
 it('creates a plain log with only auto-create', async () => {
   const single = await nodeWith({ 'kafka.auto-create': false, 'auto-create': true });
   expect(await use('plain', single)).toMatchObject({ errorCode: 0 });

@@ -43,13 +43,8 @@ export async function missingLog(
     const hint = `if it is a partitioned log, ${adoptionText(name)}. Until then, use one partition, such as "${partitionName(name, 0)}". A consumer group reads all of them as "${name}/*"`;
     return notFound(`there is no log "${name}": ${hint}`);
   }
-  const source = name.endsWith(lettersSuffix) ? name.slice(0, -lettersSuffix.length) : '';
-  const mayKnowSource = source !== '' && [name, partitionName(source, 0)].some((each) => mayUse(each, anyAction));
-  if (mayKnowSource && (await catalog?.partitioned.find(source))) {
-    // A new log would hide those letters from every read of this name.
-    const hint = `each partition of "${source}" has its own dead-letter log, such as "${partitionName(source, 0)}${lettersSuffix}". A read of "${name}" returns the letters of all, but this call needs one log`;
-    return notFound(`there is no log "${name}": ${hint}`);
-  }
+  const letters = catalog && (await lettersText(name, mayUse, catalog));
+  if (letters !== undefined) return notFound(`there is no log "${name}": ${letters}`);
   const names = catalog === undefined ? [defaultLog] : await namesNear(name, catalog);
   const similar = names
     .filter((other) => Math.abs(other.length - name.length) <= mistakesMax)
@@ -131,13 +126,31 @@ function needsOneLog(log: PartitionedLog): ApiError {
 export async function missingPartitioned(
   name: string,
   { mayUse }: Pick<Caller, 'mayUse'>,
-  catalog: Pick<Catalog, 'list' | 'find'>,
+  catalog: Pick<Catalog, 'list' | 'find' | 'partitioned'>,
 ): Promise<ApiError> {
-  let hint = `create it with \`commitlog log create ${name} --partitions N\``;
+  let hint =
+    (await lettersText(name, mayUse, catalog)) ?? `create it with \`commitlog log create ${name} --partitions N\``;
   if (mayUse(name, anyAction) && (await catalog.find(name))) hint = 'the log with this name has no partitions';
   else if (await mayBePartitioned(name, mayUse, catalog))
     hint = `if "${partitionName(name, 0)}" is its first partition, ${adoptionText(name)}`;
   return new ApiError('LOG_NOT_FOUND', `there is no partitioned log "${name}": ${hint}`, { metadata: { log: name } });
+}
+
+/**
+ * Explains a name that stands for the dead letters of partitions. A new log with that name would
+ * hide them, so this replaces the advice to create one.
+ */
+async function lettersText(
+  name: string,
+  mayUse: Caller['mayUse'],
+  catalog: Pick<Catalog, 'partitioned'>,
+): Promise<string | undefined> {
+  if (!name.endsWith(lettersSuffix)) return undefined;
+  const source = name.slice(0, -lettersSuffix.length);
+  const first = partitionName(source, 0);
+  const mayKnowSource = source !== '' && [name, first].some((each) => mayUse(each, anyAction));
+  if (!mayKnowSource || (await catalog.partitioned.find(source)) === undefined) return undefined;
+  return `each partition of "${source}" has its own dead-letter log, such as "${first}${lettersSuffix}". A read or a consumer of "${name}" gets the letters of all, but this call does not`;
 }
 
 /** Earlier releases have not marked partitions, so the name is the only evidence. */
