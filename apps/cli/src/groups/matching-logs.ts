@@ -4,6 +4,7 @@ import { findPartitioned, listLogs, partitionNames } from '../log-lists.js';
 
 /** Number of logs whose permission is checked at the same time. */
 const checksMax = 64;
+const lettersSuffix = '.dead';
 
 /** The existing logs that match names and patterns, by the rules of the group coordinator. */
 export async function matchingLogs(client: Commitlog, patterns: readonly string[]): Promise<string[]> {
@@ -21,8 +22,19 @@ export async function matchingLogs(client: Commitlog, patterns: readonly string[
     const partitioned = isPrefix || found.has(pattern) ? undefined : await findPartitioned(client.logs, pattern);
     // Fails if a partition is missing.
     for (const { name } of partitioned ? (await client.partitioned(pattern)).partitions : []) found.add(name);
+    if (isPrefix || found.has(pattern) || partitioned !== undefined) continue;
+    for (const name of await partitionLetters(client, pattern)) found.add(name);
   }
   return [...found];
+}
+
+/** The existing logs such as `orders/0.dead`, for the name `orders.dead`. */
+async function partitionLetters({ logs }: Commitlog, name: string): Promise<string[]> {
+  const source = name.endsWith(lettersSuffix) && (await findPartitioned(logs, name.slice(0, -lettersSuffix.length)));
+  if (!source) return [];
+  const listed = await listLogs(logs, { prefix: `${source.name}/` });
+  const partitions = new Set(listed.filter(({ partition }) => partition?.id === source.id).map(({ id }) => id));
+  return listed.filter(({ deadLettersOf = '' }) => partitions.has(deadLettersOf)).map((log) => log.name);
 }
 
 /**

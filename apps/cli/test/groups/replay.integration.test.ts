@@ -167,3 +167,31 @@ it('a restore keeps a reset, and the letters that an earlier one has superseded'
   expect(await consume(restored, ['2'])).toEqual(['1', '2', '3']);
   expect(await replayed(restored)).toEqual(['0', '2']);
 });
+
+it('takes the name of the dead letters of partitions, or refuses it without advice to create it', async () => {
+  const { dir } = await scratch();
+  const { client, run } = await start(dir, 'n1', { bootstrap: true });
+  await client.logs.create('orders', { partitions: 3 });
+  for (const partition of [0, 2]) await client.log(`orders/${partition}`).append(`from ${partition}`);
+  const failing = client.consumer({ group: 'bill', logs: 'orders', maxAttempts: 1 });
+  void failing.run(() => Promise.reject(new Error('no money')));
+  await expect.poll(() => failing.logs.filter(({ cursor }) => cursor === 1), patience).toHaveLength(2);
+  await failing.close();
+
+  const { status, out } = await run('consume', '--group', 'audit', '--log', 'orders.dead', '--no-follow');
+  expect({ status, lines: out.trim().split('\n').sort() }).toEqual({ status: 0, lines: ['from 0', 'from 2'] });
+  expect((await run('group', 'reset', 'audit', '--log', 'orders.dead', '--to', 'start')).out).toContain(
+    'orders/2.dead',
+  );
+  for (const command of [
+    'log info',
+    'log describe',
+    'log delete --yes',
+    'log change --retention 1d',
+    'log trim --before 1',
+  ]) {
+    const refused = await run(...command.split(' '), 'orders.dead');
+    expect.soft(refused.err, command).toContain('"orders/0.dead"');
+  }
+  await expect(client.table('orders.dead')).rejects.toThrow('"orders/0.dead"');
+});

@@ -23,8 +23,8 @@ export class Pauses {
       return;
     }
     for (const other of this.#exceptions) {
-      if (other === log || (other.startsWith(log) && this.#partitionedOf(other) === log))
-        this.#exceptions.delete(other);
+      const mayBePart = other.startsWith(log) || other.endsWith('.dead');
+      if (other === log || (mayBePart && this.#partitionedOf(other) === log)) this.#exceptions.delete(other);
     }
     if (this.has(log) !== isPaused) this.#exceptions.add(log);
   }

@@ -190,10 +190,15 @@ export function canRead(log: string, reads: Reads): boolean {
   return typeof log === 'string' && isLogName(log) && (matches(log, reads) || partitionedOf(log, reads) !== undefined);
 }
 
-/** `orders` for `orders/3`, if the consumer can get that log only as a partition of `orders`. */
+/**
+ * `orders` for `orders/3`, and `orders.dead` for `orders/3.dead`, if the consumer can get the log
+ * only by that name.
+ */
 export function partitionedOf(log: string, reads: Reads): string | undefined {
-  const name = /^(.+)\/\d+(?:\.dead)?$/.exec(log)?.[1];
-  return name !== undefined && reads.logs.includes(name) && !matches(log, reads) ? name : undefined;
+  const [, name, lettersEnd] = /^(.+)\/\d+((?:\.[^/]+)?\.dead)?$/.exec(log) ?? [];
+  if (name === undefined || matches(log, reads)) return undefined;
+  const names = lettersEnd === undefined ? [name] : [`${name}.dead`, name];
+  return names.find((each) => reads.logs.includes(each));
 }
 
 function matches(log: string, { logs }: Reads): boolean {

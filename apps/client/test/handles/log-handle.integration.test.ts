@@ -249,6 +249,17 @@ test('one name reads the dead letters of all partitions', async () => {
   await expect(all(letters.read({ from: { offset: 0 } }))).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
   await expect(letters.get(0)).rejects.toThrow(`"${name}/0.dead"`);
   await expect(all(client.log('missing.dead').read())).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+  const explained = `"${name}/0.dead"`;
+  await expect(client.partitioned(letters.name)).rejects.toThrow(explained);
+  await expect(client.logs.describe(letters.name)).rejects.toThrow(explained);
+
+  const values: string[] = [];
+  await using auditor = client.consumer({ group: `${name}-auditor`, logs: letters.name });
+  auditor.pause(`${name}/0.dead`);
+  void auditor.run(({ value }) => void values.push(value));
+  await expect.poll(() => values, { timeout: 60_000 }).toEqual(['from 2']);
+  auditor.resume(letters.name);
+  await expect.poll(() => values, { timeout: 60_000 }).toEqual(['from 2', 'from 0']);
 });
 
 test('a reset takes a log with the name of dead letters, also if it cannot list logs', async () => {

@@ -1,6 +1,9 @@
-import { decodeLog, keys, ownCopy } from '@commitlog/catalog/internal';
+import { partitionName } from '@commitlog/api';
+import type { CatalogLog } from '@commitlog/catalog';
+import { decodeLog, keys, ownCopy, partitionedNameOf } from '@commitlog/catalog/internal';
 import type { SystemStore } from '@commitlog/cluster';
 import { type Clock, sleep } from '@commitlog/runtime';
+import { lettersNameOf, sourceNameOf } from '../logs/letter-names.js';
 import type { IndexedLog } from '../logs/log-index.js';
 import { type ConsumeRules, isPrefix } from '../logs/selections.js';
 import { isBacklog, subscribersOf } from '../logs/subscriptions.js';
@@ -38,7 +41,7 @@ export async function* waitingLogs(
   { store, clock, access }: WaitingLogsComponents,
 ): AsyncGenerator<{ readonly group: string; readonly log: string }, void, undefined> {
   const sorted = logs.toSorted((one, other) => (one.name < other.name ? -1 : 1));
-  const sources = new Map<string, { readonly name: string } | undefined>();
+  const sources = new Map<string, CatalogLog | undefined>();
   let checked = 0;
   for (const group of groups) {
     const { subscriptions = [] } = group.record;
@@ -53,7 +56,7 @@ export async function* waitingLogs(
         const source = await store.get(keys.log(log.deadLettersOf), ownCopy);
         sources.set(log.deadLettersOf, source && decodeLog(source));
       }
-      const subscribers = find(log);
+      const subscribers = find({ ...log, sharedName: await sharedNameOf(sources.get(log.deadLettersOf ?? ''), store) });
       if (subscribers.length === 0) continue;
       const createRevision = (await store.get(keys.log(log.id), ownCopy))?.createRevision ?? 0;
       if (isBacklog({ ...log, createRevision }, group, subscribers)) yield { group: group.name, log: log.id };
@@ -66,7 +69,22 @@ function matching(sorted: readonly LocalLog[], pattern: string): readonly LocalL
   const between = (first: string, last: string) =>
     sorted.slice(countBefore(sorted, first), countBefore(sorted, first + last));
   if (isPrefix(pattern)) return between(pattern.slice(0, -1), '~');
-  return [...between(pattern, ' '), ...between(`${pattern}/`, '~').filter((log) => log.partitioned === pattern)];
+  const source = sourceNameOf(pattern);
+  return [
+    ...between(pattern, ' '),
+    ...between(`${pattern}/`, '~').filter((log) => log.partitioned === pattern),
+    ...(source === undefined ? [] : between(`${source}/`, '~').filter((log) => log.isForDeadLetters)),
+  ];
+}
+
+/** See `IndexedLog.sharedName`. */
+async function sharedNameOf(source: CatalogLog | undefined, store: SystemStore): Promise<string | undefined> {
+  const partitioned = source && partitionedNameOf(source);
+  if (partitioned === undefined) return undefined;
+  const name = lettersNameOf(partitioned);
+  // A partitioned log may have the name too.
+  const owners = await Promise.all([name, partitionName(name, 0)].map((each) => store.get(keys.name(each), ownCopy)));
+  return owners.some((owner) => owner !== undefined) ? undefined : name;
 }
 
 function countBefore(sorted: readonly LocalLog[], name: string): number {

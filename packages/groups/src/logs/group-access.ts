@@ -1,6 +1,7 @@
 import { ApiError, type Principal, partitionName, type Security } from '@commitlog/api';
 import { type NameKind, subjectOf } from '@commitlog/auth/server';
 import { groupPermissionsText, isSourceDenied, partitionPermissionsText } from '@commitlog/broker/internal';
+import { lettersNameOf, sourceNameOf } from './letter-names.js';
 import type { LogIndex } from './log-index.js';
 
 /** Decides who may do what with groups and their logs. */
@@ -52,7 +53,8 @@ export class GroupAccess {
   }
 
   /**
-   * For a member that asks for a log by its name. A partitioned log needs all its partitions.
+   * For a member that asks for a log by its name. A partitioned log needs all its partitions, and
+   * the name of its dead letters needs those of all partitions.
    *
    * @throws ApiError `PERMISSION_DENIED`, which is audited
    */
@@ -61,6 +63,11 @@ export class GroupAccess {
     const logs = index.named(name);
     const first = partitionName(name, 0);
     const mayConsume = (log: string): boolean => this.has(principal, ['consume'], log);
+    const letters = logs.length === 0 ? partitionLettersOf(name, index) : [];
+    if (letters.some(mayConsume)) {
+      for (const log of letters) this.requireOnLog(principal, 'consume', log);
+      return;
+    }
     // The member may wait for a partitioned log that is created later.
     if (logs.length === 0 && index.named(first).length === 0 && mayConsume(first)) return;
     // A caller without any of the permissions does not learn that the log exists.
@@ -82,4 +89,15 @@ export class GroupAccess {
     const message = `"${subjectOf(principal)}" may not ${actions.join(' or ')} on ${kind} "${name}"${advice}`;
     return new ApiError('PERMISSION_DENIED', message, { metadata: { action, [kind]: name } });
   }
+}
+
+/** `orders/0.dead` and so on for `orders.dead`, whether those logs exist or not. */
+function partitionLettersOf(name: string, index: Pick<LogIndex, 'named'>): readonly string[] {
+  const source = sourceNameOf(name);
+  if (source === undefined) return [];
+  const logs = index.named(source);
+  const first = partitionName(source, 0);
+  // The source may be created later, with partitions.
+  if (logs.length === 0 && index.named(first).length === 0) return [lettersNameOf(first)];
+  return logs.filter(({ partitioned }) => partitioned === source).map((log) => lettersNameOf(log.name));
 }

@@ -14,6 +14,7 @@ import { type KeyValue, KvError } from '@commitlog/kv';
 import { type Clock, type Logger, sleep, Wakeup } from '@commitlog/runtime';
 import type { AwaitedLog } from '../state/ancestor-waits.js';
 import { partitionKey, type Topic } from '../state/kafka-holdings.js';
+import { lettersNameOf, sourceNameOf } from './letter-names.js';
 
 /** A log that exists, as groups need to know it. */
 export interface IndexedLog {
@@ -25,6 +26,8 @@ export interface IndexedLog {
   readonly isForDeadLetters: boolean;
   /** The id of the source of a dead-letter log. */
   readonly deadLettersOf?: string | undefined;
+  /** @internal `orders.dead` for the dead letters of a partition, unless a log has that name. */
+  readonly sharedName?: string | undefined;
   /** The name of the partitioned log that it belongs to, and the number of its partitions. */
   readonly partitioned?: string | undefined;
   readonly partitions?: number | undefined;
@@ -234,8 +237,25 @@ export class LogIndex {
     for (const name of namesOf(this.#logs.get(id)))
       this.#named.set(name, (this.#named.get(name) ?? new Set<string>()).add(id));
     if (topicNameOf(before) !== topicNameOf(this.#logs.get(id))) this.#topicChanges += 1;
+    this.#updateSharedNames(id, [...namesOf(before), ...namesOf(this.#logs.get(id))]);
     this.#with.onChange(id);
     if (current === undefined) this.#with.onPurged(id);
+  }
+
+  /** A shared name depends on a dead-letter log, on its source, and on any log with that name. */
+  #updateSharedNames(id: string, names: readonly string[]): void {
+    const sources = new Set([id, this.#logs.get(id)?.deadLettersOf ?? id]);
+    for (const name of names) for (const source of this.named(sourceNameOf(name) ?? '')) sources.add(source.id);
+    for (const source of sources) {
+      const partitioned = this.#logs.get(source)?.partitioned;
+      const name = partitioned && lettersNameOf(partitioned);
+      const sharedName = name === undefined || this.#named.has(name) ? undefined : name;
+      for (const letters of this.deadLettersOf(source)) {
+        if (letters.sharedName === sharedName) continue;
+        this.#logs.set(letters.id, { ...letters, sharedName });
+        this.#with.onChange(letters.id);
+      }
+    }
   }
 }
 

@@ -6,7 +6,7 @@ import type { IndexedLog, LogIndex } from './log-index.js';
 
 /** The logs that a member asks for. */
 export interface Wish {
-  /** Names of logs or partitioned logs, and prefixes followed by `*`. */
+  /** Names of logs, of partitioned logs or of their dead letters, and prefixes followed by `*`. */
   readonly patterns: readonly string[];
   /** Patterns match the dead-letter logs instead of all others. */
   readonly matchesDeadLetters: boolean;
@@ -95,12 +95,13 @@ export function mayConsume(
 export function matcherOf({
   patterns,
   matchesDeadLetters,
-}: Wish): (log: Pick<IndexedLog, 'name' | 'partitioned' | 'isForDeadLetters'>) => boolean {
+}: Wish): (log: Pick<IndexedLog, 'name' | 'partitioned' | 'sharedName' | 'isForDeadLetters'>) => boolean {
   const names = new Set(patterns.filter((pattern) => !isPrefix(pattern)));
   const prefixes = patterns.filter(isPrefix).map((pattern) => pattern.slice(0, -1));
-  return ({ name, partitioned = name, isForDeadLetters }) =>
+  return ({ name, partitioned = name, sharedName = name, isForDeadLetters }) =>
     names.has(name) ||
     names.has(partitioned) ||
+    names.has(sharedName) ||
     (isForDeadLetters === matchesDeadLetters && prefixes.some((prefix) => name.startsWith(prefix)));
 }
 

@@ -53,7 +53,9 @@ function fit(subscriptions: readonly Subscription[]): boolean {
 export function subscribersOf(
   subscriptions: readonly Subscription[],
   rules: ConsumeRules,
-): (log: Pick<IndexedLog, 'name' | 'partitioned' | 'isForDeadLetters' | 'deadLettersOf'>) => readonly Subscription[] {
+): (
+  log: Pick<IndexedLog, 'name' | 'partitioned' | 'sharedName' | 'isForDeadLetters' | 'deadLettersOf'>,
+) => readonly Subscription[] {
   const matchers = subscriptions.map(matcherOf);
   return (log) =>
     subscriptions.filter(
