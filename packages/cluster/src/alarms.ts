@@ -12,10 +12,11 @@ export interface Alarm {
   readonly subject?: string;
 }
 
-/** Finds alarms that also go into the node's log. It is asked every few seconds, so it is cheap. */
+/** Finds alarms that also go into the node's log. */
 export interface AlarmWatch {
   readonly logging: AlarmLogging;
-  alarms(): Iterable<Alarm>;
+  /** @param use the log asks every few seconds, so that answer must be cheap. Default: `status` */
+  alarms(use?: 'status' | 'log'): Iterable<Alarm>;
 }
 
 export interface AlarmLogging {
@@ -95,7 +96,7 @@ export class Alarms {
     const { watch, found } = watched;
     const { headline, ended, delayMs = 0, calmMs = 0, onlyWarns } = watch.logging;
     const nowMs = clock.monotonicMs();
-    for (const { kind, subject = '', message, isWarning } of watch.alarms()) {
+    for (const { kind, subject = '', message, isWarning } of watch.alarms('log')) {
       const key = `${kind} ${subject}`;
       const dueMs = found.get(key)?.dueMs ?? nowMs + delayMs;
       const isDue = nowMs >= dueMs;

@@ -66,7 +66,7 @@ export class Followers implements AlarmWatch {
     return host.unreachable.filter((node) => isUp(node) && !isRemoved(node)).sort();
   }
 
-  alarms(): Alarm[] {
+  alarms(use: 'status' | 'log' = 'status'): Alarm[] {
     const { unreachable } = this;
     const alarms: Alarm[] = [];
     if (unreachable.length > 0) {
@@ -75,7 +75,7 @@ export class Followers implements AlarmWatch {
     }
     // Sleeping groups usually cost nothing: a group stays awake while a reachable member is behind.
     const behind = this.#with.host.awakeGroups.flatMap(({ sync }) => this.#votersIn('out-of-sync', sync));
-    if (behind.every((node) => unreachable.includes(node))) return alarms;
+    if (use === 'log' && behind.every((node) => unreachable.includes(node))) return alarms;
     for (const [node, count] of this.outOfSync()) {
       if (count === 0 || unreachable.includes(node)) continue;
       const message = `It leads ${count} Raft ${count === 1 ? 'group' : 'groups'} in which ${node} is not in sync. Unless ${node} is catching up after a start, check its disk, CPU and network.`;

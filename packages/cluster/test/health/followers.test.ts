@@ -39,11 +39,11 @@ it.each(['in-sync', 'unknown', 'out-of-sync'] as const)('leaves out a node that 
   expect(followers.alarms()).toEqual([]);
 });
 
-it('looks at sleeping groups only while a reachable voter is behind', () => {
+it('looks at sleeping groups for the log only while a reachable voter is behind', () => {
   const { followers, sync, host, groups } = given('in-sync');
-  expect(followers.alarms()).toEqual([]);
+  expect(followers.alarms('log')).toEqual([]);
   [host.unreachable, sync[2]!.state] = [['c'], 'out-of-sync'];
-  expect(followers.alarms()).toMatchObject([{ kind: 'no-link' }]);
+  expect(followers.alarms('log')).toMatchObject([{ kind: 'no-link' }]);
   expect(groups).not.toHaveBeenCalled();
 });
 
