@@ -256,7 +256,9 @@ async function entriesAfter(
     known.add(each.earlier.id);
   }
   const deniedIds = new Set(denied.map(({ earlier }) => earlier.id));
-  const gone = [...missing].map(([id, old]) => outcomes.get(id)?.log ?? old!);
+  // In a restored cluster, the logs of the last run have other ids.
+  const continued = new Set(entries.values());
+  const gone = [...missing].flatMap(([id, old]) => outcomes.get(id)?.log ?? (continued.has(old!) ? [] : old!));
   const remaining = [...second, ...denied.map(({ earlier }) => earlier)];
   return { contents: withoutDeletedLogs(contents, gone, remaining), failures, known, deniedIds };
 }
