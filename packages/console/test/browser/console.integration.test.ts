@@ -236,7 +236,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     const page = await open();
     await page.getByRole('link', { name: 'Nodes' }).press('Enter');
     await page.getByText(sentence).waitFor();
-    expect(await page.getByRole('row', { name: 'n1' }).textContent()).toMatch(/leaderalive12425 %1 GiB3 GiB/);
+    expect(await page.getByRole('row', { name: 'n1' }).textContent()).toMatch(/leaderalive12425 %1\.0 GiB3\.0 GiB/);
     const timeline = page.getByRole('link', { name: 'Timeline' });
     expect(await timeline.getAttribute('href')).toBe('http://127.0.0.1:7655/timeline');
     log.isWell = false;
@@ -519,7 +519,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.goto(`${url}#/group/mailer`);
     await page.getByRole('button', { name: 'Delete group' }).click();
     await page.getByRole('button', { name: 'Delete…' }).click();
-    await page.getByText('The group has 1 member').waitFor();
+    await page.getByText('The group has 1 worker').waitFor();
     await answer(page, 'group', {
       name: 'mailer',
       members: [],
