@@ -394,13 +394,15 @@ export class GroupCoordinator {
     this.#asked.add(key);
     const { positions, clock, logger } = this.#with;
     try {
-      if (cursor === undefined) await this.#rounds.requireRoom(group);
       // A new log has only records that the group must get.
-      const isNew = isNewer(log, group);
+      const isNew = cursor === undefined && isNewer(log, group);
+      // If it continues keys that the group reads, the owner must report even those that are gone.
+      const isContinued = isNew && this.#index.ancestorsOf(id).some((ancestor) => group.cursors.has(ancestor));
+      if (cursor === undefined) await this.#rounds.requireRoom(group);
       const start = cursor === undefined ? (isNew ? 'start' : from) : { offset: cursor };
       const { offset, stableEndOffset } = await positions.find(log.name, start, log.id);
       // A group that begins at the end must get all records of a transaction that commits later.
-      if (this.#index.get(id)?.name === log.name) group.startAt(wanted, stableEndOffset ?? offset);
+      if (this.#index.get(id)?.name === log.name) group.startAt(wanted, isContinued ? 0 : (stableEndOffset ?? offset));
       this.#asked.delete(key);
     } catch (error) {
       logger.warn({ error, group: group.name, log: log.name }, 'a consumer group cannot begin to read a log yet');

@@ -122,6 +122,11 @@ export class LogIndex {
     return awaited.map(({ index, endOffset }) => ({ log: logAt(index)!.id, endOffset }));
   }
 
+  /** @internal The ids of the partitions that had a partition's keys before it was added. */
+  ancestorsOf(id: string): string[] {
+    return this.awaitedBy(id, () => -1).map(({ log }) => log);
+  }
+
   /** The first partition that a partitioned log lacks. Takes constant time if there is none. */
   missingPartitionOf(name: string): string | undefined {
     const ids = this.#named.get(name);

@@ -91,3 +91,21 @@ it('misses no partition in the middle of a growth', async () => {
   const request = groupsV1.ResetGroupRequest.fromPartial({ group: 'billing', logs: ['orders'], to });
   expect((await groups.result((of, who) => of.reset(request, who))).logs).toHaveLength(3);
 });
+
+it.each([
+  { reads: ['orders'], cursor: 0 },
+  { reads: ['others'], cursor: 4 },
+])('begins a trimmed new partition at offset $cursor after reading $reads', async ({ reads, cursor }) => {
+  const groups = await TestGroups.open(['others']);
+  for (const index of [0, 1]) await put(groups, index, { count: 2 });
+  const earlier = groups.member({ logs: reads });
+  await earlier.sync();
+  await earlier.leave();
+  for (const index of [0, 1, 2, 3]) await put(groups, index, { ...grown, generationEnds: [0] });
+  groups.logs.get('orders/2')!.start = 4;
+  const member = groups.member({ logs: ['orders'] });
+  await member.sync();
+  await member.sync();
+  // A member that begins before the start of its log reports the gap.
+  expect(member.held.get('orders/2')?.cursor).toBe(cursor);
+});
