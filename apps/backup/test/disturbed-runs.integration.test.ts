@@ -144,3 +144,26 @@ it('holds a cursor back only in a restore that includes the log that failed', as
   await restoreLog(place, client, { name: 'orders' });
   expect(await cursorIn('orders')).toBe(1);
 });
+
+it.each(['restored', 'undeleted'])('has the cursors of a log that is %s while a run reads the groups', async (kind) => {
+  const { place, client, processed, erase, cursorIn } = await started();
+  await processed('orders');
+  await processed('payments');
+  const earlier = new DirectoryPlace((await scratch()).dir, { files: nodeFiles, clock: nodeClock });
+  await backUp(earlier, client);
+  await (kind === 'restored' ? erase('orders') : client.logs.delete('orders'));
+
+  const { groups } = client;
+  const describe = groups.describeForBackup.bind(groups);
+  vi.spyOn(client, 'groups', 'get').mockReturnValue(groups);
+  vi.spyOn(groups, 'describeForBackup').mockImplementationOnce(async (name) => {
+    const described = await describe(name);
+    await (kind === 'restored' ? restoreLog(earlier, client, { name: 'orders' }) : client.logs.undelete('orders'));
+    await vi.waitFor(async () => expect(await cursorIn('orders')).toBe(1), { timeout: 30_000 });
+    return described;
+  });
+  await backUp(place, client);
+  await erase('orders');
+  await restoreLog(place, client, { name: 'orders' });
+  expect(await cursorIn('orders')).toBe(1);
+});

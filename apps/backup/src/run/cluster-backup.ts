@@ -86,10 +86,10 @@ export async function updateBackup(
   const clusterId = await askClusterId();
   const before = await openContents({ place, change }, clusterId, options);
   const { only } = before;
-  // Before the records, so that the backup has all records that the groups have processed.
-  let groups = only !== undefined ? [] : await answerTo(groupsOf(client));
+  const found = only === undefined ? await answerTo(groupsAndLogsOf(client)) : undefined;
+  let groups = found?.groups ?? [];
   const isWanted = (name: string | undefined): boolean => only === undefined || name === only;
-  const listed = (await answerTo(logsOf(client))).filter(
+  const listed = (found?.logs ?? (await answerTo(logsOf(client)))).filter(
     ({ name, partition, compaction }) => isWanted(partition?.name) || (compaction !== undefined && isWanted(name)),
   );
   const hasPartitions = listed.some(({ partition }) => partition !== undefined);
@@ -319,6 +319,23 @@ async function tryToRead({ name, id }: BackedUpLog, client: Commitlog): Promise<
     for await (const _ of log.read({ from: 'end', consistency: 'committed', logId: id, forkSource: true })) break;
   } finally {
     await log.close();
+  }
+}
+
+/**
+ * Reads the groups before the logs, so that the backup has all records that they have processed. If
+ * a log is restored or undeleted in between, its cursors are missing, so this starts again. A new
+ * log looks the same, and some clusters create logs all the time: hence the limit.
+ */
+async function groupsAndLogsOf(
+  client: Commitlog,
+): Promise<{ readonly groups: readonly BackedUpGroup[]; readonly logs: readonly LogDescription[] }> {
+  let logs = await logsOf(client);
+  for (let attemptsLeft = 2; ; attemptsLeft -= 1) {
+    const known = new Set(logs.map(({ id }) => id));
+    const groups = await groupsOf(client);
+    logs = await logsOf(client);
+    if (attemptsLeft === 0 || logs.every(({ id }) => known.has(id))) return { groups, logs };
   }
 }
 
