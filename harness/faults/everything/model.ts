@@ -64,7 +64,8 @@ export class PromisedLog {
   readonly turns: Turns = new Turns();
   /** By partition: the trimmed records that workers must either get or be told of. */
   readonly trimmed: Map<string, readonly Numbered[]> = new Map();
-  trims = 0;
+  /** While a trim runs, it may overtake a reader. */
+  readonly trimming: Outage = new Outage();
   /** Called before a restore, with the time at which its backup began. */
   readonly onRestore: ((backupMs: number) => void)[] = [];
   #backup: { readonly beganMs: number; readonly records: ReadonlySet<string> } | undefined;
@@ -98,7 +99,6 @@ export class PromisedLog {
   trim(partition: string, records: readonly Numbered[]): void {
     for (const record of records) this.ledger.note(record, 'optional');
     this.trimmed.set(partition, [...(this.trimmed.get(partition) ?? []), ...records]);
-    this.trims += 1;
   }
 }
 

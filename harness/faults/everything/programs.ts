@@ -47,7 +47,7 @@ export function stableRecordsOf(client: Commitlog<Numbered>, log: string): Promi
 
 /** Reads a whole log, and judges it by rule 1. Trims and purges may interrupt the read. */
 export async function audit({ model }: World, client: Commitlog<Numbered>, log: PromisedLog): Promise<void> {
-  const [beganMs, trims] = [performance.now(), log.trims];
+  const beganMs = performance.now();
   const expected = log.ledger.records('acknowledged');
   const checker = new Checker(log.ledger);
   try {
@@ -57,7 +57,7 @@ export async function audit({ model }: World, client: Commitlog<Numbered>, log: 
       model.report(fault === 'reordered' ? 'lost' : 'duplicated', `${idOf(value)} is ${fault} in ${log.name}`);
     }
   } catch (error) {
-    const isOvertaken = (error as CommitlogError).code === 'OFFSET_OUT_OF_RANGE' && log.trims > trims;
+    const isOvertaken = (error as CommitlogError).code === 'OFFSET_OUT_OF_RANGE' && log.trimming.wasSince(beganMs);
     if (!isOvertaken) model.reportError(`a read of ${log.name}`, log, beganMs, error);
     return;
   }

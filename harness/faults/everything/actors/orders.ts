@@ -23,7 +23,11 @@ export async function orders(world: World): Promise<Part> {
   const finishReader = startReaderFromEnd(world, await world.connect());
   return {
     actions: [
-      { name: 'trim', everyMs: 30_000, run: (random) => log.turns.take(() => trim(world, client, random)) },
+      {
+        name: 'trim',
+        everyMs: 30_000,
+        run: (random) => log.turns.take(() => log.trimming.during(() => trim(world, client, random))),
+      },
       { name: 'more partitions', everyMs: 70_000, run: () => log.turns.take(() => grow(world, client)) },
       { name: 'read orders', everyMs: 20_000, run: () => audit(world, client, log) },
     ],
@@ -74,7 +78,8 @@ function startReaderFromEnd({ model, readers }: World, client: Commitlog<Numbere
       }
     } catch (error) {
       if (signal.aborted) return;
-      const isOvertaken = (error as { readonly code?: string }).code === 'OFFSET_OUT_OF_RANGE' && log.trims > 0;
+      const isOvertaken =
+        (error as { readonly code?: string }).code === 'OFFSET_OUT_OF_RANGE' && log.trimming.wasSince(beganMs);
       if (!isOvertaken) model.reportError('the reader from the end', log, beganMs, error);
       const passed = missing().filter((record) => checker.hasReached(record));
       model.reportRecords('skipped', 'records that the reader from the end has passed over', passed);
