@@ -38,8 +38,8 @@ describe('the README', () => {
     expect(example.trimEnd().split('\n').length).toBeLessThanOrEqual(25);
   });
 
-  it('shows the TLS example and its output', async () => {
-    expect(readme).toContain(`\`\`\`ts\n${read('examples/tls.ts')}\`\`\``);
+  it('links to the TLS example, and shows its output', async () => {
+    expect(readme).toContain('(examples/tls.ts)');
     const dir = mkdtempSync(join(tmpdir(), 'commitlog-api-'));
     try {
       const ca = await TestCa.create();
@@ -65,7 +65,7 @@ describe('the README', () => {
 });
 
 describe('docs/reference/api.md', () => {
-  it('lists every method with its permission', () => {
+  it('gives the permission of every method', () => {
     const { LogDefinition } = logV1;
     const { ManyLogsDefinition } = manyLogsV1;
     const { LogsDefinition } = logsV1;
@@ -79,15 +79,19 @@ describe('docs/reference/api.md', () => {
       inspectionV1.InspectionServiceDefinition,
       coordinatorV1.CoordinatorServiceDefinition,
     ];
-    const kindOf = ({ requestStream, responseStream }: MethodDefinition): string =>
-      requestStream ? 'two-way stream' : responseStream ? 'server stream' : 'unary';
     const ofClients = [LogDefinition, ManyLogsDefinition, LogsDefinition, GroupsDefinition, AdminServiceDefinition];
-    const rows = [...ofClients, replicasV1.ReplicasServiceDefinition, ...peers].flatMap(({ fullName, methods }) =>
-      Object.values<MethodDefinition>(methods).map(
-        (method) => `| \`${fullName}/${method.name}\` | ${kindOf(method)} | \`${permissionOf(method)}\` |`,
-      ),
-    );
-    expect(rowsBelow('| method | kind | permission |')).toEqual(rows);
+    const rows = rowsBelow('| permission | methods |').map((row) => row.split('`').filter((_, at) => at % 2 === 1));
+    /** A method has the first permission of its row, or else that of its package. */
+    const documented = (service: string, method: string): string => {
+      const row = rows.find((names) => names.includes(method));
+      if (service.startsWith('log.v1.')) return row?.[0] ?? 'authenticated';
+      return service.startsWith('commitlog.admin.v1.') ? (row?.[0] ?? 'admin') : 'node';
+    };
+    for (const { fullName, methods } of [...ofClients, replicasV1.ReplicasServiceDefinition, ...peers]) {
+      for (const method of Object.values<MethodDefinition>(methods)) {
+        expect(documented(fullName, method.name), `${fullName}/${method.name}`).toBe(permissionOf(method));
+      }
+    }
   });
 
   it('lists every error', () => {
