@@ -1,6 +1,6 @@
 /** Checks the manual in the installed package: its links, examples and first commands. */
 import { once } from 'node:events';
-import { readdirSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { brokenLinksOf, codeBlocksOf } from '../lint/markdown.mjs';
@@ -79,19 +79,26 @@ const ports = [7654, 7655, 7656, 7664, 7665, 7674, 7675];
  */
 export async function checkCommands(installed) {
   const readme = join(installed, 'README.md');
-  const [program = '', firstTest = ''] = codeBlocksOf(readme, 'ts');
+  const tutorial = join(installed, 'docs/start.md');
+  const [program = ''] = codeBlocksOf(readme, 'ts');
+  const [order = '', worker = '', firstTest = ''] = codeBlocksOf(tutorial, 'ts');
   const folder = makeFolder('manual', { 'package.json': '{}', 'orders.mts': program, 'first.test.mts': firstTest });
   await followPage(readme, folder, [
     [/commitlog dev/, ':7656/console'],
     [/orders\.mts/, 'one tea for table 4\none coffee for table 7'],
-    [/first\.test\.mts/, 'pass 1'],
   ]);
 
   const before = readdirSync(folder).join(', ');
-  await followPage(join(installed, 'docs/start.md'), folder, [
+  const savePrograms = () => {
+    writeFileSync(join(folder, 'commitlog-tutorial/order.mts'), order);
+    writeFileSync(join(folder, 'commitlog-tutorial/worker.mts'), worker);
+  };
+  await followPage(tutorial, folder, [
     [/status .*--wait/, 'All 3 voters are up'],
-    [/consume$/, 'tea\ncoffee\nwater\n'],
-    [/log list/, 'orders'],
+    [/order\.mts table-4/, 'order 0 is stored', savePrograms],
+    [/consume --log orders/, '{"drink":"tea"}'],
+    [/bills .*--limit 2/, '{"drink":"tea","cents":350}\n{"drink":"coffee","cents":350}\n'],
+    [/first\.test\.mts/, 'pass 1'],
   ]);
   const after = readdirSync(folder).join(', ');
   if (after !== before) throw new Error(`after the tutorial, expected the files ${before}; found ${after}`);
@@ -108,7 +115,8 @@ export async function checkCommands(installed) {
  *
  * @param {string} page
  * @param {string} folder
- * @param {readonly [RegExp, string][]} outputs commands of the page, and a part of their output
+ * @param {readonly [RegExp, string, (() => void)?][]} outputs commands of the page, a part of their
+ *   output, and what the reader does before them
  */
 async function followPage(page, folder, outputs) {
   const commands = commandsOf(page);
@@ -124,7 +132,8 @@ async function followPage(page, folder, outputs) {
   const others = [];
   try {
     for (const command of commands) {
-      const expected = outputs.find(([pattern]) => pattern.test(command))?.[1] ?? '';
+      const [, expected = '', prepare] = outputs.find(([pattern]) => pattern.test(command)) ?? [];
+      prepare?.();
       // The pages say to stop `commitlog dev` first, because it uses the same ports.
       if (command.startsWith('commitlog agent')) await Promise.all(others.map((other) => other.close()));
       if (lasting.test(command)) {

@@ -8,11 +8,11 @@ const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 const readme = read('README.md');
 
 describe('the README at the top', () => {
-  it('has the tested example of the client', () => {
+  it('links to a tutorial with the tested example of the client', () => {
     const example = read('apps/client/examples/in-a-test.ts')
       .replace('@commitlog/agent', 'commitlog/testing')
       .replace('@commitlog/client', 'commitlog');
-    expect(readme).toContain(`\`\`\`ts\n${example}\`\`\``);
+    expect(read('docs/start.md')).toContain(`\`\`\`ts\n${example}\`\`\``);
   });
 
   it('links to a tutorial with the commands for a cluster of three, at most eight', () => {

@@ -6,7 +6,8 @@ import { connect, text } from '@commitlog/client';
 await test('a record outlives its leader', async (t) => {
   const cluster = await createTestCluster({ nodes: 3 });
   t.after(() => cluster.stop());
-  await using log = await connect({ servers: cluster.addresses, insecure: true, codec: text() });
+  await using client = await connect({ servers: cluster.addresses, insecure: true, codec: text() });
+  const log = client.log('default');
 
   const appended = await log.append('tea'); // on the disks of a quorum
   await (await cluster.leader()).stop();

@@ -43,6 +43,6 @@ it.concurrent('webhooks.ts prints the events of each customer in order', async (
   ]);
 });
 
-it.concurrent('the test in the README at the top passes', async () => {
+it.concurrent('the test in the tutorial passes', async () => {
   expect(await run('in-a-test.ts')).toContain('pass 1');
 });

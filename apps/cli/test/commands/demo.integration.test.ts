@@ -35,7 +35,7 @@ it('--keep prints what the README shows, and leaves a healthy cluster', async ()
   expect({ status, err }).toEqual({ status: 0, err: '' });
 
   const printed = out.split('\n').map(stable);
-  const shown = blockAfter('The demo prints:').split('\n');
+  const shown = blockAfter('The demo ends with:').split('\n');
   const ofItsEnd = shown.filter((line) => line.startsWith('  stopped'));
   expect(ofItsEnd).toHaveLength(1);
   for (const line of shown.filter((each) => !ofItsEnd.includes(each))) expect(printed).toContain(stable(line));
