@@ -4,9 +4,9 @@ import { SocketFrames, type SocketFramesInit } from '../frames.js';
 import { smallBytesMax } from '../large-messages.js';
 
 /*
- * Bidirectional calls on a framed connection, as docs/internals/agent.md specifies them. They have
- * the messages, handlers and checks of gRPC, but neither HTTP/2 nor the streams of grpc-js, which
- * cost more than a small append.
+ * Bidirectional calls on a framed connection, as docs/internals/connections.md specifies them. They
+ * have the messages, handlers and checks of gRPC, but neither HTTP/2 nor the streams of grpc-js,
+ * which cost more than a small append.
  */
 
 /** The name of these connections in a TLS handshake (ALPN, RFC 7301). */
