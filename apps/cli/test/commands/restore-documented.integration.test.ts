@@ -5,12 +5,15 @@ import { lastLine, scratch, typed } from '../command-line.js';
 import { startedAt, valuesOf } from '../restored-node.js';
 
 const page = (name: string) => readFile(new URL(`../../../../docs/${name}`, import.meta.url), 'utf8');
+const blocksOf = async (name: string) =>
+  [...(await page(name)).matchAll(/```sh\n([^`]*)\n```/g)].map(([, block]) => block!);
 const patiently = { timeout: 60_000 };
 
 it('the commands of docs/backup.md bring all logs back into the configured data-dir', async () => {
   const { dir: root } = await scratch();
   const dataDir = join(root, /^data-dir: (\S+)/m.exec(await page('deploy.md'))![1]!);
-  const documented = [...(await page('backup.md')).matchAll(/```sh\n([^`]*)\n```/g)].map(([, block]) => block!);
+  const rarer = (await blocksOf('reference/backup.md')).filter((block) => block.startsWith('commitlog restore'));
+  const documented = [...(await blocksOf('backup.md')), ...rarer];
   const examples = (await typed(['restore', '--help'])).out.match(/(?<=^ {2})commitlog restore .*/gm)!;
   expect(documented.join('\n').split('\n')).toEqual(expect.arrayContaining(examples));
   // As printed, the commands for a bucket would contact AWS.
