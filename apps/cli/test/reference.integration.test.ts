@@ -5,18 +5,17 @@ import { typed } from './command-line.js';
 import { allBelow, parser } from './command-tree.js';
 
 const page = fileURLToPath(new URL('../../../docs/reference/commands.md', import.meta.url));
+const snapshot = fileURLToPath(new URL('help.snapshot.txt', import.meta.url));
 
 const helpOf = async (path: readonly string[]): Promise<string> => (await typed([...path, '--help'])).out;
 
 const pathOf = (command: Command): string[] => (command.parent ? [...pathOf(command.parent), command.name()] : []);
 
-/** The paths of all commands for users, also those that the help does not list. */
-const commands = allBelow(parser())
-  .filter((command) => command.commands.length === 0)
-  .map(pathOf)
-  .filter(([name]) => name !== 'agent' && name !== 'complete');
+/** All commands for users, also those that the help does not list. */
+const leaves = allBelow(parser()).filter((command) => command.commands.length === 0 && command.name() !== 'complete');
 
-const codeBlock = (text: string): string => `\`\`\`\n${text.trim()}\n\`\`\`\n`;
+/** Their paths. The help of `agent` is the list of settings, which has its own test. */
+const commands = leaves.map(pathOf).filter(([name]) => name !== 'agent');
 
 /** The parts of a help text that all commands which connect to a cluster have. */
 interface ConnectionHelp {
@@ -34,7 +33,7 @@ async function connectionHelp(): Promise<ConnectionHelp> {
   return { flags, variables };
 }
 
-/** The help of a command, without the parts that the top of the page has. */
+/** The help of a command, without the parts that the top of the snapshot has. */
 async function sectionOf(path: readonly string[], { flags, variables }: ConnectionHelp): Promise<string> {
   const help = await helpOf(path);
   const [found = ''] = connectionFlags.exec(help) ?? [];
@@ -46,25 +45,39 @@ async function sectionOf(path: readonly string[], { flags, variables }: Connecti
     .replace(variables, '')
     .replace(/\nOptions:\n(?! )/, '')
     .replace('[options]', connects ? '[connection] [options]' : '[options]');
-  return `## commitlog ${path.join(' ')}\n\n${codeBlock(own)}`;
+  return `## commitlog ${path.join(' ')}\n\n${own.trim()}\n`;
 }
 
-it('docs/reference/commands.md has the help of every command (`vitest run -u` writes it)', async () => {
+it('help.snapshot.txt has the help of every command (`vitest run -u` writes it)', async () => {
   expect(commands.length).toBeGreaterThan(25);
   const connection = await connectionHelp();
   const parts = [
-    '# Commands\n\nThis page has the output of `commitlog COMMAND --help`. Every command also accepts the options of\n' +
-      '`commitlog` itself. The [settings](settings.md) of `commitlog agent` have their own page.\n',
-    codeBlock(await helpOf([])),
-    'The help does not list four commands: [`import`](#commitlog-import) and\n' +
-      '[`log adopt`](#commitlog-log-adopt) are for migrations, [`tail`](#commitlog-tail) is short for\n' +
-      '`consume --last 10 --format line`, and [`acl check`](#commitlog-acl-check) is `acl explain` without\n' +
-      'the reason.\n',
-    '## Connection flags\n\nA command with `[connection]` in its usage also accepts these flags:\n',
-    codeBlock(`Options:\n${connection.flags}${connection.variables}`),
+    await helpOf([]),
+    `## [connection]\n\n${connection.flags}${connection.variables}`,
     ...(await Promise.all(commands.map((path) => sectionOf(path, connection)))),
   ];
-  await expect(parts.join('\n')).toMatchFileSnapshot(page);
+  await expect(parts.join('\n')).toMatchFileSnapshot(snapshot);
+});
+
+const introduction = `# Commands
+
+This page lists every command. \`commitlog COMMAND --help\` prints its flags and examples, and
+\`commitlog agent\` takes the [settings](settings.md) of a node.
+
+\`commitlog --help\` leaves out four of them: \`import\` and \`log adopt\` are for migrations, \`tail\` is
+short for \`consume --last 10 --format line\`, and \`acl check\` is \`acl explain\` without the reason.
+
+| command | purpose |
+|---|---|
+`;
+
+it('docs/reference/commands.md lists every command (`vitest run -u` writes it)', async () => {
+  const rows = leaves.map((command) => {
+    // Markdown would take a placeholder such as <name> for an HTML tag.
+    const purpose = command.description().replaceAll('<', '\\<');
+    return `| \`${pathOf(command).join(' ')}\` | ${purpose} |\n`;
+  });
+  await expect(introduction + rows.join('')).toMatchFileSnapshot(page);
 });
 
 it('the help has four headings, and leaves out rare and duplicate commands', async () => {
