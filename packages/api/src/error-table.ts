@@ -60,7 +60,7 @@ export type ApiErrorCode =
 /**
  * Every error that a client can receive. On the wire, the code is the `reason` of a
  * `google.rpc.ErrorInfo` with the domain `commitlog`. Codes are never renamed and keep their gRPC
- * code. docs/reference/api.md shows this table.
+ * code. `commitlog errors` shows this table, and docs/reference/api.md all but gRPC's own codes.
  */
 export const errorTable: Readonly<Record<ApiErrorCode, ErrorKind>> = {
   MALFORMED_MESSAGE: kind('INVALID_ARGUMENT', 'no', 'the message cannot be decoded'),

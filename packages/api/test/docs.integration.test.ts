@@ -94,11 +94,18 @@ describe('docs/reference/api.md', () => {
     }
   });
 
-  it('lists every error', () => {
-    const rows = Object.entries(errorTable).map(
-      ([code, { grpc, retry, meaning }]) => `| \`${code}\` | \`${grpc}\` | ${retry} | ${meaning} |`,
-    );
+  it('lists every error that has a reason of its own', () => {
+    const rows = Object.entries(errorTable)
+      .filter(([code, { grpc }]) => code !== grpc)
+      .map(([code, { grpc, retry, meaning }]) => `| \`${code}\` | \`${grpc}\` | ${retry} | ${meaning} |`);
     expect(rowsBelow('| reason | gRPC code | retry | meaning |')).toEqual(rows);
+  });
+
+  it("says which of gRPC's own codes allow a retry", () => {
+    const [, named] = /Of these, (.*?) allow an idempotent retry/.exec(page.replaceAll('\n', ' '))!;
+    const documented = named!.match(/[A-Z_]+/g)!.map((code) => [code, 'idempotent']);
+    const retryable = Object.entries(errorTable).filter(([code, { grpc, retry }]) => code === grpc && retry !== 'no');
+    expect(documented).toEqual(retryable.map(([code, { retry }]) => [code, retry]));
   });
 
   it('lists every limit', () => {
