@@ -2,7 +2,7 @@ import type { Clock } from '@commitlog/runtime';
 import { AuthError } from './errors.js';
 
 /**
- * A security event. Its strings may come from clients, so they are cut to 256 characters, and
+ * A security event. Its strings may come from clients, so they are cut to 512 characters, and
  * invisible characters, line feeds included, are written as `\u{a}`. One event is always one line.
  */
 export type AuditEvent =

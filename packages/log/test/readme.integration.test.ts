@@ -24,11 +24,14 @@ describe('the README', () => {
     expect(readme).toContain(`\`\`\`\n${printed}\`\`\``);
   });
 
-  it('names every setting and every error code', () => {
+  it('refers to types that document every setting and every error code', () => {
+    expect(readme).toContain('`LogSettings`');
     const settings = /export interface LogSettings \{(.*?)\n\}/s.exec(read('src/settings.ts'))![1]!;
-    for (const [, name] of settings.matchAll(/^ {2}readonly (\w+)/gm)) expect(readme).toContain(`| \`${name}\` |`);
+    for (const [, name] of settings.matchAll(/^ {2}readonly (\w+)/gm))
+      expect(settings).toMatch(new RegExp(`\\*/\n  readonly ${name}\\b`));
+    expect(readme).toContain('`LogError`');
     const codes = /export type LogErrorCode =(.*?);\n/s.exec(read('src/errors.ts'))![1]!;
-    for (const [, code] of codes.matchAll(/^ {2}\| '([\w-]+)'/gm)) expect(readme).toContain(`\`${code}\``);
+    for (const [, code] of codes.matchAll(/^ {2}\| '([\w-]+)'/gm)) expect(codes).toContain(`*/\n  | '${code}'`);
   });
 });
 

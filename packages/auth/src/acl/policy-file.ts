@@ -27,10 +27,7 @@ export interface PolicyLine {
   readonly isGroupOnly: boolean;
 }
 
-/**
- * Maximum number of rules and role memberships. Casbin walks all of them for a decision: 10,000
- * take about 10 ms.
- */
+/** Maximum number of rules and role memberships. Casbin walks all of them for a decision. */
 export const linesMax = 10_000;
 /** Maximum length of a line. Parsing a file of 1 MiB that is one line would take seconds. */
 const lineCharactersMax = 10_000;
