@@ -41,7 +41,7 @@ export class ClusterChannel implements Channel {
     return methods as ServiceClient<S>;
   }
 
-  /** Frames are calls like the others here, so that the SDK's move to them is simulated. */
+  /** Frames are calls like the others here. */
   connectFrames(): Promise<boolean> {
     return Promise.resolve(true);
   }

@@ -55,16 +55,8 @@ export function ownAppendStream(call: LogStream, abort: AbortController, listene
   };
 }
 
-/**
- * After this many requests, a call moves to frames. Their connection costs as much as dozens of
- * requests, which a new cluster or a short-lived client must not pay.
- */
-const requestsBeforeFrames = 100n;
-
 export interface AppendManyComponents {
-  readonly begin: (way: 'grpc' | 'frames') => SharedStream;
-  /** Resolves with whether the server has accepted a framed connection. Never rejects. */
-  readonly connectFrames: () => Promise<boolean>;
+  readonly call: SharedStream;
   /** Called when the call cannot be used any more. */
   readonly onOver: () => void;
   /** Replaces the error that ends the call. */
@@ -76,18 +68,17 @@ export interface AppendManyComponents {
 /** One call to a server, with the streams of many logs. It ends with the last of them. */
 export class AppendManyCall {
   readonly #with: AppendManyComponents;
-  #call: SharedStream;
+  readonly #call: SharedStream;
   readonly #users = new Set<User>();
   /** What to do with the responses, by the numbers of their requests. */
   readonly #waiting = new Map<bigint, (result: Result) => void>();
   #last = 0n;
   #answers = 0n;
-  #mayMove = false;
 
   constructor(components: AppendManyComponents) {
     this.#with = components;
-    this.#call = components.begin('grpc');
-    void this.#receive(this.#call);
+    this.#call = components.call;
+    void this.#receive();
   }
 
   open(listener: AppendListener): AppendStream {
@@ -130,30 +121,10 @@ export class AppendManyCall {
   }
 
   #send(action: manyLogsV1.AppendManyRequest['action'], onResult: (result: Result) => void): bigint {
-    // Only without unanswered requests, which one on the other connection could overtake.
-    if (this.#mayMove && this.#answers === this.#last) this.#moveToFrames();
     this.#last += 1n;
-    if (this.#last === requestsBeforeFrames) void this.#connectFrames();
     this.#waiting.set(this.#last, onResult);
     this.#call.write({ number: this.#last, action }, action?.$case === 'append' ? action.value.batch.length : 0);
     return this.#last;
-  }
-
-  async #connectFrames(): Promise<void> {
-    this.#mayMove = await this.#with.connectFrames();
-  }
-
-  #moveToFrames(): void {
-    const former = this.#call;
-    this.#mayMove = false;
-    try {
-      this.#call = this.#with.begin('frames');
-    } catch {
-      // The client has closed its channel, on which only open calls continue.
-      return;
-    }
-    former.end();
-    void this.#receive(this.#call);
   }
 
   #leave(user: User): void {
@@ -165,10 +136,10 @@ export class AppendManyCall {
   }
 
   /** Never throws. */
-  async #receive(call: SharedStream): Promise<void> {
+  async #receive(): Promise<void> {
     let failure = endedByServer();
     try {
-      await call.receive(({ number, result }) => {
+      await this.#call.receive(({ number, result }) => {
         this.#answers += 1n;
         const respond = this.#waiting.get(number);
         this.#waiting.delete(number);
@@ -177,7 +148,6 @@ export class AppendManyCall {
     } catch (error) {
       failure = this.#failureOf(this.#with.translate(error));
     }
-    if (call !== this.#call) return;
     this.#with.onOver();
     for (const user of this.#users) user.failed(failure);
   }

@@ -6,15 +6,22 @@ interface BundleOf<Message> {
 }
 
 /** A call of `AppendMany` or `ReadMany`. */
-interface Call<Request, Response> extends AsyncIterable<Response> {
-  readonly unsentBytes: number;
+export interface Call<Request, Response> extends AsyncIterable<Response> {
   write(request: Request | { number: bigint; action: BundleOf<Request> }): Promise<void>;
   end(): void;
   cancel(): void;
 }
 
-interface AnyResponse {
+export interface AnyResponse {
   readonly result?: { readonly $case: string } | undefined;
+}
+
+export interface BundledCallComponents<Request, Response> {
+  /** Resolves when the call can begin. Never rejects. */
+  readonly connected: Promise<unknown>;
+  readonly begin: () => Call<Request, Response>;
+  /** Runs a function after the current turn. */
+  readonly defer: (work: () => void) => void;
 }
 
 /**
@@ -22,19 +29,19 @@ interface AnyResponse {
  * singly until the server has sent a bundle, which servers of earlier releases never do.
  */
 export class BundledCall<Request, Response extends AnyResponse> {
-  readonly #call: Call<Request, Response>;
+  readonly #with: BundledCallComponents<Request, Response>;
   readonly #bundler: Bundler<Request>;
+  #call: Call<Request, Response> | undefined;
+  /** The requests that wait for the connection. */
+  readonly #early: Request[] = [];
+  #isGivenUp = false;
   #acceptsBundles = false;
 
-  /** @param defer runs a function after the current turn */
-  constructor(call: Call<Request, Response>, defer: (work: () => void) => void) {
-    this.#call = call;
-    const send = (messages: Request[]) => call.write({ number: 0n, action: { $case: 'bundle', value: { messages } } });
-    this.#bundler = new Bundler({ send, defer });
-  }
-
-  get unsentBytes(): number {
-    return this.#call.unsentBytes;
+  constructor(components: BundledCallComponents<Request, Response>) {
+    this.#with = components;
+    const send = (messages: Request[]): Promise<void> =>
+      this.#call!.write({ number: 0n, action: { $case: 'bundle', value: { messages } } });
+    this.#bundler = new Bundler({ send, defer: components.defer });
   }
 
   /**
@@ -44,11 +51,16 @@ export class BundledCall<Request, Response extends AnyResponse> {
    */
   write(request: Request, bytes = 0): void {
     if (this.#acceptsBundles) void this.#bundler.add(request, bytes);
+    else if (this.#call === undefined) this.#early.push(request);
     else void this.#call.write({ ...request, acceptsBundles: true });
   }
 
-  /** Resolves when the server ends the call. @throws the error of the call */
+  /** Begins the call, and resolves when it ends. @throws the error of the call */
   async receive(onResponse: (response: Response) => void): Promise<void> {
+    await this.#with.connected;
+    if (this.#isGivenUp) return;
+    this.#call = this.#with.begin();
+    for (const request of this.#early.splice(0)) this.write(request);
     for await (const response of this.#call) {
       if (response.result?.$case === 'bundle') {
         this.#acceptsBundles = true;
@@ -57,12 +69,15 @@ export class BundledCall<Request, Response extends AnyResponse> {
     }
   }
 
+  /** For a caller that expects no more responses. */
   end(): void {
+    this.#isGivenUp = true;
     this.#bundler.flush();
-    this.#call.end();
+    this.#call?.end();
   }
 
   cancel(): void {
-    this.#call.cancel();
+    this.#isGivenUp = true;
+    this.#call?.cancel();
   }
 }

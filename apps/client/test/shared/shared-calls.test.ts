@@ -4,6 +4,10 @@ import { expect, test, vi } from 'vitest';
 import { type LogCalls, SharedCalls, type SharedCallsComponents } from '../../src/shared/shared-calls.js';
 import { VirtualClock } from '../append/network.js';
 
+async function turn() {
+  for (let step = 0; step < 50; step += 1) await Promise.resolve();
+}
+
 /** A stream that the test answers. */
 function duplex<Request, Response>() {
   const written: Request[] = [];
@@ -25,7 +29,7 @@ function duplex<Request, Response>() {
     answer: async (response: Response | Error): Promise<void> => {
       responses.push(response);
       wake();
-      for (let turn = 0; turn < 50; turn += 1) await Promise.resolve();
+      await turn();
     },
     get hasEnded() {
       return hasEnded;
@@ -42,7 +46,6 @@ function duplex<Request, Response>() {
       cancel: () => {
         isCancelled = true;
       },
-      unsentBytes: 0,
       [Symbol.asyncIterator]: received,
     },
   };
@@ -52,7 +55,7 @@ function given({ term = 1, ownCallsMax = 0, connected = ['a:1'], hasManyLogs = f
   const clock = new VirtualClock();
   const reads = duplex<manyLogsV1.ReadManyRequest, object>();
   const shared = duplex<manyLogsV1.AppendManyRequest, object>();
-  const framed = duplex<manyLogsV1.AppendManyRequest, object>();
+  const framedTo: unknown[] = [];
   const connectFrames = vi.fn<SharedCallsComponents['connectFrames']>(async () => true);
   const alone = duplex<logV1.AppendRequest, logV1.AppendResponse>();
   const opened: string[] = [];
@@ -73,11 +76,15 @@ function given({ term = 1, ownCallsMax = 0, connected = ['a:1'], hasManyLogs = f
       openProducer: async ({ log }: logV1.OpenProducerRequest) => void openedAlone.push(log),
     },
     manyLogs: {
-      appendMany: ({ metadata, framedTo }: Settings) => {
-        opened.push(metadata!['commitlog-server']!);
-        return framedTo === undefined ? shared.stream : framed.stream;
+      appendMany: (settings: Settings) => {
+        opened.push(settings.metadata!['commitlog-server']!);
+        framedTo.push(settings.framedTo);
+        return shared.stream;
       },
-      readMany: () => reads.stream,
+      readMany: (settings: Settings) => {
+        framedTo.push(settings.framedTo);
+        return reads.stream;
+      },
     },
     cluster: { connected: new Set(connected), onConnected() {} },
   } as unknown as SharedCallsComponents);
@@ -86,7 +93,7 @@ function given({ term = 1, ownCallsMax = 0, connected = ['a:1'], hasManyLogs = f
   return {
     clock,
     shared,
-    framed,
+    framedTo,
     connectFrames,
     reads,
     alone,
@@ -124,38 +131,36 @@ test.each([
   expect([opened, shared.hasEnded]).toEqual([['a:1'], !hasBatch]);
 });
 
-/** A stream that has made 100 requests, of which the last one is unanswered. */
-async function busyStream({ shared, client, connectFrames }: ReturnType<typeof given>) {
+test('the first requests wait for the framed connection, and keep their order', async () => {
+  const { shared, client, connectFrames, framedTo } = given();
+  let onConnected!: (isAccepted: boolean) => void;
+  connectFrames.mockReturnValue(new Promise((resolve) => (onConnected = resolve)));
   const stream = streamOf(client);
-  for (let count = 0; count < 99; count += 1) stream.write(request('one'));
-  expect(connectFrames).not.toHaveBeenCalled();
-  stream.write(request('one'));
-  for (let number = 1n; number < 100n; number += 1n) await shared.answer(answerTo(number));
-  expect(connectFrames.mock.calls).toEqual([['a:1']]);
-  return stream;
-}
-
-test('a busy call moves to frames, but only without unanswered requests', async () => {
-  const setUp = given();
-  const { shared, framed } = setUp;
-  const stream = await busyStream(setUp);
-  stream.write(request('behind'));
-  for (const number of [100n, 101n]) await shared.answer(answerTo(number));
-  stream.write(request('moved'));
-  await framed.answer(answerTo(102n));
-  expect([sent(shared.written).at(-1), sent(framed.written)]).toEqual(['101 behind', ['102 moved']]);
-  expect([shared.hasEnded, stream.seen]).toEqual([true, { responses: 102 }]);
-  await framed.answer(new ApiError('UNAVAILABLE', 'lost'));
-  expect(stream.seen.error).toMatchObject({ code: 'UNAVAILABLE' });
+  for (const log of ['one', 'two']) stream.write(request(log));
+  await turn();
+  expect(framedTo).toEqual([]);
+  onConnected(true);
+  stream.write(request('three'));
+  await turn();
+  stream.write(request('four'));
+  expect([sent(shared.written), framedTo]).toEqual([['1 one', '2 two', '3 three', '4 four'], ['a:1']]);
 });
 
-test('a busy call stays with gRPC if the server refuses frames', async () => {
-  const setUp = given();
-  setUp.connectFrames.mockResolvedValue(false);
-  const stream = await busyStream(setUp);
-  await setUp.shared.answer(answerTo(100n));
-  stream.write(request('stays'));
-  expect([sent(setUp.shared.written).at(-1), setUp.opened]).toEqual(['101 stays', ['a:1']]);
+test('a call that is cancelled while it waits for its connection sends nothing', async () => {
+  const { shared, client, opened } = given();
+  const stream = streamOf(client);
+  stream.write(request('one'));
+  stream.cancel();
+  await turn();
+  expect([shared.written, opened, stream.seen]).toEqual([[], [], { responses: 0 }]);
+});
+
+test('a shared read uses frames too', async () => {
+  const { client, framedTo } = given({ connected: ['b:1'] });
+  const responses = client.read({ log: 'orders' } as logV1.ReadRequest, how());
+  void responses[Symbol.asyncIterator]().next();
+  await turn();
+  expect(framedTo).toEqual(['b:1']);
 });
 
 test('the appends of two logs share a call, which ends with the last of them', async () => {
@@ -164,6 +169,7 @@ test('the appends of two logs share a call, which ends with the last of them', a
   const [byOne, byTwo] = [one.seen, two.seen];
   one.write(request('one'));
   two.write(request('two'));
+  await turn();
   expect(sent(shared.written)).toEqual(['1 one', '2 two']);
   await shared.answer(answerTo(2n));
   expect([byOne.responses, byTwo.responses, opened]).toEqual([0, 1, ['a:1']]);
@@ -300,13 +306,14 @@ test('the notice of a pause asks for no further response', async () => {
   expect(reads.written.map(({ action }) => action?.$case)).toEqual(['read']);
 });
 
-test('streams share a call only while the calls of their own are used up', () => {
+test('streams share a call only while the calls of their own are used up', async () => {
   const { client, alone, shared } = given({ ownCallsMax: 1 });
   const first = streamOf(client);
   first.write(request('one'));
   streamOf(client).write(request('two'));
   first.cancel();
   streamOf(client).write(request('three'));
+  await turn();
   expect(alone.written.map(({ log }) => log)).toEqual(['one', 'three']);
   expect(sent(shared.written)).toEqual(['1 two']);
 });

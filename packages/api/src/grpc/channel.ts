@@ -110,7 +110,9 @@ export class ApiChannel {
    * @returns whether it is open. Earlier releases, proxies and crowded servers refuse it
    */
   async connectFrames(address: string): Promise<boolean> {
-    return !this.#caller.isClosed && (await this.#caller.framed.connect(address));
+    // A call must not wait for a second attempt to reach a server that is down.
+    if (this.#caller.isClosed || this.#errors.has(address)) return false;
+    return await this.#caller.framed.connect(address);
   }
 
   /** Refuses new calls with `CANCELLED`. Open calls continue. */
