@@ -65,6 +65,11 @@ export class RestartingTimeouts implements Timeouts {
   }
 }
 
+/** A timer that keeps the process alive, unless it is told not to. */
+export interface HoldingTimer extends Timer {
+  holdProcess?(isHeld: boolean): void;
+}
+
 /** A caller that waits until the producer is open. */
 interface Opener {
   readonly resolve: () => void;
@@ -99,7 +104,7 @@ export class Deadlines {
   readonly #settings: SenderSettings;
   readonly #with: DeadlinesComponents;
   readonly #openers = new Set<Opener>();
-  #timer: Timer | undefined;
+  #timer: HoldingTimer | undefined;
 
   constructor(settings: SenderSettings, components: DeadlinesComponents) {
     this.#settings = settings;
@@ -142,12 +147,12 @@ export class Deadlines {
   /** Call this for each new append. */
   watch(): void {
     if (this.#timer === undefined) this.#arm();
+    else this.#timer.holdProcess?.(true);
   }
 
-  /** There are no open appends. */
-  stop(): void {
-    this.#timer?.cancel();
-    this.#timer = undefined;
+  /** There are no open appends. The timer stays for the next one, whose deadline is later. */
+  rest(): void {
+    this.#timer?.holdProcess?.(false);
   }
 
   /** All open appends. Sent ones have more time, to learn their outcome. */

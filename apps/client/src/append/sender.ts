@@ -694,7 +694,7 @@ export class Sender {
     this.#unsent.fill();
     this.#schedulePump();
     if (this.#appends.waiting === 0) {
-      this.#deadlines.stop();
+      this.#deadlines.rest();
       // Delays that earlier appends caused must not use up the deadline of the next one.
       if (!this.#deadlines.hasOpeners) this.#backoff.reset();
     }

@@ -242,6 +242,7 @@ export class Sink {
    */
   #refillStarved(): void {
     const sinks = this.#with.starved();
+    if (sinks.length === 0) return;
     for (const sink of sinks) sink.#forgetBlocked();
     if (sinks.reduce((sum, sink) => sum + sink.#inFlight.size, 0) >= refill.below * sinks.length) return;
     for (const sink of sinks) {

@@ -3,7 +3,8 @@ import { type Context, context, ROOT_CONTEXT, type Span, SpanKind, SpanStatusCod
 import type { PendingBatch, SenderObserver } from '../append/pending-batch.js';
 import type { Directory } from '../cluster/directory.js';
 import type { ReadObserver } from '../read/stream.js';
-import { activeTrace, tracedRecord, tracer } from './trace-context.js';
+import { callerClock } from './clock.js';
+import { activeTrace, isTracing, tracedRecord, tracer } from './trace-context.js';
 
 /**
  * Published when the outcome of a batch is known:
@@ -17,31 +18,19 @@ const resumeChannel = channel('commitlog:client:resume');
 /** Published when the servers or the leader have changed: `{ term, servers }`. */
 const clusterChannel = channel('commitlog:client:cluster');
 
-interface UnderWay {
-  readonly spans: readonly Span[];
-  readonly beganMs: number;
-  attempts: number;
-}
-
 /** Publishes events and creates spans for each batch. Costs almost nothing without subscribers. */
 export function observeAppends(log: string, hasTraceHeaders: boolean): SenderObserver {
-  const underWay = new WeakMap<PendingBatch, UnderWay>();
+  const spansOf = new WeakMap<PendingBatch, readonly Span[]>();
   return {
     activeTrace,
     ...(hasTraceHeaders && { traced: tracedRecord }),
     inTrace: (active, append) => context.with(active ?? ROOT_CONTEXT, append),
     sent(batch) {
-      const known = underWay.get(batch);
-      if (known !== undefined) {
-        known.attempts += 1;
-        for (const span of known.spans) span.addEvent('sent again');
-        return;
-      }
-      underWay.set(batch, { spans: startSpans(log, batch), beganMs: performance.now(), attempts: 1 });
+      if (batch.sendCount > 1) for (const span of spansOf.get(batch) ?? []) span.addEvent('sent again');
+      else if (isTracing()) spansOf.set(batch, startSpans(log, batch));
     },
     settled(batch, error) {
-      const known = underWay.get(batch);
-      for (const span of known?.spans ?? []) {
+      for (const span of spansOf.get(batch) ?? []) {
         if (error !== undefined) {
           span.setAttribute('error.type', error.code);
           span.setStatus({ code: SpanStatusCode.ERROR, message: error.message });
@@ -49,8 +38,8 @@ export function observeAppends(log: string, hasTraceHeaders: boolean): SenderObs
         span.end();
       }
       if (!appendChannel.hasSubscribers) return;
-      const durationMs = known === undefined ? 0 : performance.now() - known.beganMs;
-      const [records, bytes, attempts] = [batch.count, batch.byteLength, known?.attempts ?? 0];
+      const { count: records, byteLength: bytes, sendCount: attempts, sentMs } = batch;
+      const durationMs = sentMs === undefined ? 0 : callerClock.monotonicMs() - sentMs;
       appendChannel.publish({ log, records, bytes, attempts, durationMs, error });
     },
     retrying(error, delayMs) {

@@ -1,9 +1,26 @@
 import { type CallObserver, tracing } from '@commitlog/api/client';
 import type { RecordHeader, RecordInput } from '@commitlog/record';
-import { type Context, context, ROOT_CONTEXT, type SpanContext, type Tracer, trace } from '@opentelemetry/api';
+import {
+  type Context,
+  context,
+  ROOT_CONTEXT,
+  type SpanContext,
+  type Tracer,
+  type TracerProvider,
+  trace,
+} from '@opentelemetry/api';
 import type { LogRecord } from '../public/record.js';
 
-export const tracer: Tracer = trace.getTracer('@commitlog/client');
+const tracerName = '@commitlog/client';
+
+export const tracer: Tracer = trace.getTracer(tracerName);
+
+/** Whether the program has registered a tracer provider. It may do so at any time. */
+export function isTracing(): boolean {
+  // The API puts a proxy in front of it, which has no delegate until then.
+  const provider: TracerProvider & { getDelegateTracer?(name: string): Tracer | undefined } = trace.getTracerProvider();
+  return provider.getDelegateTracer === undefined || provider.getDelegateTracer(tracerName) !== undefined;
+}
 
 /** The active context, if it has a span. */
 export function activeTrace(): Context | undefined {

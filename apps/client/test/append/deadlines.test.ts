@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { newClient, openSender, outcomeOf } from './scripted-transport.js';
 
 const place = (baseOffset: number) => ({ baseOffset, term: 1, timeMs: 0 });
@@ -83,5 +83,29 @@ test('the first opening of a producer starts the deadline of its appends again',
   await client.clock.pass(999);
   expect(outcome).toEqual({});
   await client.clock.pass(1);
+  expect(outcome).toEqual({ code: 'DEADLINE_EXCEEDED', outcome: 'unknown' });
+});
+
+test('appends share one timer, which holds the process only while one of them waits', async () => {
+  const { sender, clock, opened } = openSender();
+  const holds: boolean[] = [];
+  const after = clock.after.bind(clock);
+  vi.spyOn(clock, 'after').mockImplementation((delayMs, callback) => {
+    const timer = after(delayMs, callback);
+    return { cancel: () => timer.cancel(), holdProcess: (isHeld: boolean) => holds.push(isHeld) };
+  });
+  outcomeOf(sender.append(record));
+  await clock.pass(0);
+  opened();
+  sender.answered(place(0));
+  await clock.pass(600);
+  expect(holds).toEqual([false]);
+
+  const outcome = outcomeOf(sender.append(record));
+  expect(holds).toEqual([false, true]);
+  // The timer of the first append does not shorten this deadline.
+  await clock.pass(999);
+  expect(outcome).toEqual({});
+  await clock.pass(1);
   expect(outcome).toEqual({ code: 'DEADLINE_EXCEEDED', outcome: 'unknown' });
 });

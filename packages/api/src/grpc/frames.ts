@@ -169,11 +169,16 @@ export class SocketFrames implements Frames {
     this.#idleChecks = 0;
     let bytes = 0;
     for (const part of parts) bytes += part.length;
-    const header = Buffer.allocUnsafe(headerBytes);
-    header.writeUInt32BE(bytes + flag);
     // To hand each small part to the socket takes longer than to copy it.
-    if (bytes < 4096 * parts.length) {
-      this.#socket.write(Buffer.concat([header, ...parts], headerBytes + bytes), onSent);
+    const isCopied = bytes < 4096 * parts.length;
+    const header = Buffer.allocUnsafe(isCopied ? headerBytes + bytes : headerBytes);
+    let end = header.writeUInt32BE(bytes + flag);
+    if (isCopied) {
+      for (const part of parts) {
+        header.set(part, end);
+        end += part.length;
+      }
+      this.#socket.write(header, onSent);
       return;
     }
     this.#socket.cork();

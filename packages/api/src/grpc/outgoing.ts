@@ -6,6 +6,8 @@ import { encode } from './codec.js';
  * Maximum number of bytes that wait in this process for a slow reader. One message may exceed it.
  */
 const unsentBytesMax = 1_048_576;
+/** The result of nearly all writes. */
+const hasRoom = Promise.resolve();
 
 /** The part of a `Writable` that takes encoded messages. */
 export interface MessageSink {
@@ -46,23 +48,28 @@ export class Outgoing<T> {
    * the codec for an invalid message
    */
   write(message: T): Promise<void> {
-    const written = this.#write(message);
+    let written: Promise<void>;
+    try {
+      if (this.#write(message)) return hasRoom;
+      written = new Promise((resolve, reject) => this.#waiting.push({ resolve, reject }));
+    } catch (error) {
+      written = Promise.reject(error as Error);
+    }
     // Avoid an unhandled rejection when the caller does not await the promise.
     written.catch(() => {});
     return written;
   }
 
-  async #write(message: T): Promise<void> {
+  /** @returns whether the next message may be written at once */
+  #write(message: T): boolean {
     this.#requireOpen();
     if (this.#hasEnded) throw new TypeError('nothing more can be written: the stream was ended');
     const bytes = encode(this.#codec, message);
     this.#unsentBytes += bytes.length;
-    const hasRoom = this.#stream.write(bytes, () => this.#sent(bytes.length));
+    const isAccepting = this.#stream.write(bytes, () => this.#sent(bytes.length));
     // The message itself may have ended the call.
     this.#requireOpen();
-    if (!hasRoom || this.#unsentBytes > unsentBytesMax) {
-      await new Promise<void>((resolve, reject) => this.#waiting.push({ resolve, reject }));
-    }
+    return isAccepting && this.#unsentBytes <= unsentBytesMax;
   }
 
   /** Ends the stream. Written messages are still sent. */
