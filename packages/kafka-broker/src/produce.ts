@@ -10,7 +10,7 @@ import {
   type ResponseOf,
   sequenceNumberOf,
 } from '@commitlog/kafka';
-import type { Clock } from '@commitlog/runtime';
+import type { Clock, Timer } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import { kafkaErrorOf, recordErrorsOf } from './errors.js';
 import { type Admitted, FailedBatches } from './failed-batches.js';
@@ -70,6 +70,10 @@ class ProduceRequests {
   #queued: Promise<unknown> = Promise.resolve();
   /** Resolves when they are answered. */
   #answered: Promise<unknown> = Promise.resolve();
+  /** The request whose timeout runs. */
+  #oldest: { readonly dueMs: number; readonly timeOut: () => void } | undefined;
+  /** Serves all requests, because it fires before the timeout of any later one. */
+  #timer: Timer | undefined;
 
   constructor(client: KafkaClient, components: ProduceComponents) {
     this.#client = client;
@@ -88,17 +92,32 @@ class ProduceRequests {
   }
 
   async #answer({ topics, settled }: Queued, wantedMs: number): Promise<ResponseOf<'Produce'>> {
-    await new Promise<unknown>((resolve, reject) => {
-      const waitMs = Math.min(Math.max(wantedMs, timeoutMs.min), timeoutMs.max);
-      const timer = this.#with.clock.after(waitMs, () => resolve(undefined));
-      settled.finally(() => timer.cancel()).then(resolve, reject);
-    });
+    const { clock } = this.#with;
+    const dueMs = clock.monotonicMs() + Math.min(Math.max(wantedMs, timeoutMs.min), timeoutMs.max);
+    try {
+      await new Promise<unknown>((resolve, reject) => {
+        this.#oldest = { dueMs, timeOut: () => resolve(undefined) };
+        this.#timer ??= clock.after(timeoutMs.min, this.#checkTimeout);
+        settled.then(resolve, reject);
+      });
+    } finally {
+      this.#oldest = undefined;
+    }
     const responses = topics.map(({ name, batches }) => ({
       name,
       partitionResponses: batches.map((batch) => this.#answerOf(batch)),
     }));
     return { responses };
   }
+
+  readonly #checkTimeout = (): void => {
+    const { clock } = this.#with;
+    this.#timer = undefined;
+    if (this.#oldest === undefined) return;
+    const leftMs = this.#oldest.dueMs - clock.monotonicMs();
+    if (leftMs <= 0) this.#oldest.timeOut();
+    else this.#timer = clock.after(Math.min(leftMs, timeoutMs.min), this.#checkTimeout);
+  };
 
   #answerOf(batch: QueuedBatch): PartitionAnswer {
     const { index, partition, log, answer } = batch;

@@ -139,10 +139,18 @@ export function isPartitioned(owner: NameOwner | undefined): owner is Partitione
   return owner !== undefined && 'count' in owner;
 }
 
+/** The catalog returns the same record until it changes, and a log may have 1,000 partitions. */
+const namedByOwner = new WeakMap<NameOwner, NamedLogs>();
+
 function named(owner: NameOwner): NamedLogs {
-  const { name, id, settings } = owner;
-  const logs = namesIn(owner);
-  return { name, id, settings, logs, ...(isPartitioned(owner) && { count: owner.count, partitioned: owner }) };
+  let known = namedByOwner.get(owner);
+  if (known === undefined) {
+    const { name, id, settings } = owner;
+    const logs = namesIn(owner);
+    known = { name, id, settings, logs, ...(isPartitioned(owner) && { count: owner.count, partitioned: owner }) };
+    namedByOwner.set(owner, known);
+  }
+  return known;
 }
 
 function lookUp<T>(

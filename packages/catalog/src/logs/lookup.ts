@@ -18,6 +18,7 @@ import {
   textOf,
 } from '../records/catalog-records.js';
 import type { CatalogEntry, CatalogLog, FindOptions } from '../records/catalog-types.js';
+import { ReadCache } from '../records/read-cache.js';
 
 export interface LookupComponents {
   readonly store: SystemStore;
@@ -30,8 +31,6 @@ export interface LookupComponents {
 const inTouchMs = 1000;
 /** Number of logs that are remembered by name. */
 const recentMax = 10_000;
-/** Number of logs whose entries are kept decoded. */
-const cachedMax = 4096;
 
 /** Finds logs. `Catalog` describes the methods. */
 export class Lookup {
@@ -40,22 +39,23 @@ export class Lookup {
   #confirmedMs = Number.NEGATIVE_INFINITY;
   /** The logs that were found last, by name. */
   readonly #recent: Map<string, StoredLog> = new Map();
-  #cached: { readonly version: symbol; readonly entries: Map<string, CatalogEntry> } | undefined;
+  readonly #byName: ReadCache<CatalogEntry>;
 
   constructor(components: LookupComponents) {
     this.#with = components;
+    this.#byName = new ReadCache(components.store);
   }
 
   async find(name: string, options: FindOptions = {}): Promise<CatalogEntry | undefined> {
     if (name === defaultLog) return this.#with.defaultEntry?.();
     const { isCurrent = false, asksLeader = false } = options;
-    const cached = isCurrent ? undefined : this.#cache()?.get(name);
-    const entry = asksLeader ? await this.#askLeader(name) : cached;
-    return this.#visible(entry ?? (await this.#read(name, isCurrent)), options);
+    let entry = asksLeader ? await this.#askLeader(name) : undefined;
+    entry ??= await this.#byName.read(name, { isCurrent }, () => this.#read(name, isCurrent));
+    return this.#visible(entry, options);
   }
 
   cached(name: string): CatalogEntry | undefined {
-    return this.#visible(this.#cache()?.get(name), {});
+    return this.#visible(this.#byName.get(name), {});
   }
 
   async findById(id: string): Promise<CatalogEntry | undefined> {
@@ -105,15 +105,9 @@ export class Lookup {
 
   async #read(name: string, isCurrent: boolean): Promise<CatalogEntry | undefined> {
     const { store } = this.#with;
-    // If the store changes during the read, the result goes into a cache that is no longer used.
-    const cache = this.#cache();
     const stored = await findStored(store, name, { isCurrent });
     if (isCurrent) this.#remember(name, stored);
-    if (stored === undefined) return undefined;
-    const entry = await servedEntry(store, entryOf(stored));
-    if (cache?.size === cachedMax) cache.clear();
-    cache?.set(entry.log.name, entry);
-    return entry;
+    return stored && (await servedEntry(store, entryOf(stored)));
   }
 
   /**
@@ -130,14 +124,6 @@ export class Lookup {
     const known = await readEntry(store, log.id, { isCurrent: false });
     const entry = await servedEntry(store, { log, replicas: known === undefined ? [] : entryOf(known).replicas });
     return entry.replicas.length > 0 ? entry : undefined;
-  }
-
-  /** The entries that were read since this node's copy last changed, by name. */
-  #cache(): Map<string, CatalogEntry> | undefined {
-    const version = this.#with.store.version?.();
-    if (version === undefined) return undefined;
-    if (this.#cached?.version !== version) this.#cached = { version, entries: new Map() };
-    return this.#cached.entries;
   }
 
   /** Keeps the result of a read that the leader of the catalog has confirmed. */

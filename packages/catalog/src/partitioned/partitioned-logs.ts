@@ -30,6 +30,7 @@ import {
   targetOf,
 } from '../records/partitioned-records.js';
 import { decodeSeal, type PendingSeal, sealKey } from '../records/pending-seals.js';
+import { ReadCache } from '../records/read-cache.js';
 import { attemptsMax, contended, transact, transactionOf } from '../records/transact.js';
 import { requireGrowable } from './growth-rules.js';
 import { PartitionChanges } from './partition-changes.js';
@@ -50,9 +51,14 @@ export class PartitionedLogs implements PartitionedCatalog {
   readonly #changes: PartitionChanges;
   readonly #tasks: Tasks;
   readonly #creation: PartitionedCreation;
+  /** `null`: there is no such log. Kafka's clients name their topic in every request. */
+  readonly #byName: ReadCache<PartitionedLog | null>;
+  readonly #byId: ReadCache<PartitionedLog | null>;
 
   constructor(components: PartitionedComponents & LogNamesComponents) {
     this.#with = components;
+    this.#byName = new ReadCache(components.store);
+    this.#byId = new ReadCache(components.store);
     this.#changes = new PartitionChanges(components);
     this.#tasks = new Tasks({ ...components, changes: this.#changes });
     this.#creation = new PartitionedCreation({
@@ -66,8 +72,9 @@ export class PartitionedLogs implements PartitionedCatalog {
     name: string,
     { isCurrent = false, hasDeleted = false }: Parameters<PartitionedCatalog['find']>[1] = {},
   ): Promise<PartitionedLog | undefined> {
-    const stored = await findPartitioned(this.#with.store, name, { isCurrent });
-    if (stored !== undefined && isUsable(stored)) return publishedOf(stored);
+    const read = async () => usableOf(await findPartitioned(this.#with.store, name, { isCurrent }));
+    const usable = await this.#byName.read(name, { isCurrent }, read);
+    if (usable !== null) return usable;
     if (!hasDeleted) return undefined;
     let last: PartitionedLog | undefined;
     for await (const { log } of this.#indexed({ prefix: `${partitionedPrefixes.deleted}${name} `, ...ownCopy })) {
@@ -80,8 +87,8 @@ export class PartitionedLogs implements PartitionedCatalog {
     id: string,
     { isCurrent = false }: { readonly isCurrent?: boolean } = {},
   ): Promise<PartitionedLog | undefined> {
-    const stored = await readPartitioned(this.#with.store, id, { isCurrent });
-    return stored !== undefined && isUsable(stored) ? publishedOf(stored) : undefined;
+    const read = async () => usableOf(await readPartitioned(this.#with.store, id, { isCurrent }));
+    return (await this.#byId.read(id, { isCurrent }, read)) ?? undefined;
   }
 
   /** Clients describe a log before they delete it, so this must work on full disks too. */
@@ -256,6 +263,10 @@ export class PartitionedLogs implements PartitionedCatalog {
     }
     return true;
   }
+}
+
+function usableOf(stored: StoredPartitioned | undefined): PartitionedLog | null {
+  return stored !== undefined && isUsable(stored) ? publishedOf(stored) : null;
 }
 
 function requireLive({ log }: StoredPartitioned): PartitionedLog {

@@ -417,3 +417,16 @@ test('refuses compaction if a partition gets a fork after the check', () =>
       'forks',
     );
   }));
+
+test('a log that was found before shows its growth and its deletion at once', () =>
+  run(async (catalog) => {
+    const { partitioned } = catalog;
+    expect(await partitioned.find('orders')).toBeUndefined();
+    const id = await create(catalog, 2);
+    const counts = async () => [(await partitioned.find('orders'))?.count, (await partitioned.findById(id))?.count];
+    expect(await counts()).toEqual([2, 2]);
+    await partitioned.grow(id, { count: 4 });
+    expect(await counts()).toEqual([4, 4]);
+    await partitioned.delete(id);
+    expect(await partitioned.find('orders')).toBeUndefined();
+  }));
