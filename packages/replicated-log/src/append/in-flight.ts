@@ -11,7 +11,7 @@ import {
 } from '@commitlog/record';
 import { changeOf, type RequestChange } from '../producers/log-request.js';
 import type { Registration } from '../producers/producer.js';
-import type { ProducerBatch } from '../producers/producer-window.js';
+import { PlacedBatch, type ProducerBatch } from '../producers/producer-window.js';
 import type { StoredMarker } from '../transactions/marker.js';
 import type { ProducerView } from './producer-view.js';
 
@@ -121,7 +121,7 @@ export class InFlight {
   }
 
   get #producerBatch(): ProducerBatch {
-    return { sequence: this.#sequence, count: this.#count, ...this.#position };
+    return new PlacedBatch(this.#sequence, this.#count, this.#position);
   }
 }
 

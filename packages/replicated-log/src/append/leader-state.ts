@@ -22,7 +22,7 @@ import {
   type Verdict,
   verdictOf,
 } from '../producers/producer.js';
-import { batchesMax, ProducerWindow } from '../producers/producer-window.js';
+import { batchesMax, PlacedBatch, ProducerWindow } from '../producers/producer-window.js';
 import type { RequestTable, RequestVerdict } from '../producers/request-table.js';
 import { widenedSequence } from '../producers/self-registration.js';
 import type { LogState } from '../state/log-state.js';
@@ -197,14 +197,8 @@ export class LeaderState {
     this.#nextOffset += count;
     if (id === 0) return;
     // The append time is not known yet. It is not read from here: see `#applied`.
-    const placeless = {
-      sequence: baseSequenceOf(batch),
-      count,
-      baseOffset,
-      term: this.term,
-      appendTime: this.#appendTime,
-    };
-    this.#producers.appended(id, producerEpochOf(batch), placeless);
+    const position = { baseOffset, term: this.term, appendTime: this.#appendTime };
+    this.#producers.appended(id, producerEpochOf(batch), new PlacedBatch(baseSequenceOf(batch), count, position));
   }
 
   /**

@@ -14,6 +14,28 @@ export interface ProducerBatch {
   readonly appendTime: number;
 }
 
+/**
+ * A class, because V8 lets object literals with the same fields share a shape. It discards the
+ * compiled code of the append path whenever an unrelated literal changes that shape.
+ *
+ * @internal
+ */
+export class PlacedBatch implements ProducerBatch {
+  readonly sequence: number;
+  readonly count: number;
+  readonly baseOffset: number;
+  readonly term: number;
+  readonly appendTime: number;
+
+  constructor(sequence: number, count: number, position: Omit<ProducerBatch, 'sequence' | 'count'>) {
+    this.sequence = sequence;
+    this.count = count;
+    this.baseOffset = position.baseOffset;
+    this.term = position.term;
+    this.appendTime = position.appendTime;
+  }
+}
+
 /** A {@link ProducerBatch} with the names of the first release. */
 export interface FormerProducerBatch extends Omit<ProducerBatch, 'baseOffset' | 'appendTime'> {
   /** Now `baseOffset`. */

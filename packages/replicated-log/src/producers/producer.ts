@@ -45,10 +45,30 @@ export type Verdict =
 const sequences = 2 ** 32;
 const epochMax = 0xffff;
 
+/** A class for the same reason as `PlacedBatch`. */
+class KnownProducer implements Producer {
+  readonly id: number;
+  readonly epoch: number;
+  readonly subject: string;
+  readonly name: string;
+  readonly groupEpoch: number | undefined;
+  readonly isTemporary: boolean | undefined;
+  readonly batches: ProducerWindow;
+
+  constructor(registration: Registration, batches: ProducerWindow) {
+    this.id = registration.id;
+    this.epoch = registration.epoch;
+    this.subject = registration.subject;
+    this.name = registration.name;
+    this.groupEpoch = registration.groupEpoch;
+    this.isTemporary = registration.isTemporary;
+    this.batches = batches;
+  }
+}
+
 /** Gives all producers one shape. A spread would take longer, and more memory. */
 export function producerOf(registration: Registration, batches: ProducerWindow): Producer {
-  const { id, epoch, subject, name, groupEpoch, isTemporary } = registration;
-  return { id, epoch, subject, name, groupEpoch, isTemporary, batches };
+  return new KnownProducer(registration, batches);
 }
 
 /**

@@ -11,6 +11,7 @@ import { jsonBytesOf } from '../json-bytes.js';
 import type { Expiry, ProducerSummary } from '../producers/expiry.js';
 import { changeOf } from '../producers/log-request.js';
 import type { ProducerTable } from '../producers/producer-table.js';
+import { PlacedBatch } from '../producers/producer-window.js';
 import type { RequestTable } from '../producers/request-table.js';
 import { TransactionTable } from '../transactions/transaction-table.js';
 import { type DerivedState, decodeState, encodeState } from './derived-state.js';
@@ -394,6 +395,10 @@ function applyData(producers: ProducerTable, batch: Buffer, after: LogPosition):
   if (id === 0) return;
   const count = countOf(batch);
   const { term, appendTime } = after;
-  const placed = { sequence: baseSequenceOf(batch), count, baseOffset: after.nextOffset - count, term, appendTime };
+  const placed = new PlacedBatch(baseSequenceOf(batch), count, {
+    baseOffset: after.nextOffset - count,
+    term,
+    appendTime,
+  });
   producers.appended(id, producerEpochOf(batch), placed);
 }
