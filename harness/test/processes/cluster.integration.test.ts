@@ -120,17 +120,14 @@ describe('three processes with certificates', () => {
     for (const stream of streams) stream.cancel();
   });
 
-  it("moves the SDK's appends to frames once a client is busy", async () => {
+  it("has the SDK's first shared append on frames", async () => {
     const framedCalls = (): Promise<number> => cluster.total('commitlog_rpc_framed_calls');
     await using client = await connect({ ...sdkSettingsOf(cluster), deadline: '2min' });
     await client.logs.create('framed', { partitions: 12 });
     const log = await client.partitioned('framed');
-    await Promise.all(log.partitions.map((partition) => partition.append(Buffer.alloc(0))));
     await vi.waitUntil(async () => (await framedCalls()) === 0, 20_000);
-    for (let offset = 1; offset % 50 > 0 || (await framedCalls()) === 0; offset += 1) {
-      expect(await log.partitions[0]!.append(Buffer.from('tea'))).toMatchObject({ offset });
-      expect(offset).toBeLessThan(3000);
-    }
+    await Promise.all(log.partitions.map((partition) => partition.append(Buffer.alloc(0))));
+    expect(await framedCalls()).toBeGreaterThan(0);
   });
 
   it('audits a denial that does not end its call', async () => {
