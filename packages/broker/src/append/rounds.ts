@@ -15,6 +15,8 @@ const largeBytes = 64 * kib;
 const waitMs = { perBatch: 3, max: 50 };
 /** A group does not wait for groups that take this many times as long to commit. */
 const slowFactor = 3;
+/** After a round with this many batches, the next one waits at most this long for their callers. */
+const gathering = { batchesMin: 3, msMax: 8 };
 
 /** What the node knows about the speed of a Raft group that it leads. */
 interface Group {
@@ -42,6 +44,8 @@ interface Round {
   weight: number;
   /** The time that its fastest group is expected to take. */
   commitMs: number;
+  /** Set by its first answer: the next round begins with this many queues, or at that time. */
+  next?: { readonly queues: number; readonly dueMs: number } | undefined;
 }
 
 /**
@@ -79,8 +83,10 @@ export class Rounds<Queue extends { readonly waitingBytes: number }> {
     const round = this.#awaited;
     if (round === undefined || queue.waitingBytes >= largeBytes) return false;
     if (slowFactor * expectedMsOf(this.#groupOf(member), round) < round.commitMs) return false;
+    if (round.next !== undefined && this.#held.size + 1 >= round.next.queues) return false;
     if (this.#timer === undefined) {
-      const leftMs = round.beganMs + Math.min(round.batches * waitMs.perBatch, waitMs.max) - this.#clock.monotonicMs();
+      const dueMs = round.next?.dueMs ?? round.beganMs + Math.min(round.batches * waitMs.perBatch, waitMs.max);
+      const leftMs = dueMs - this.#clock.monotonicMs();
       if (leftMs <= 0) return false;
       this.#timer = this.#clock.after(leftMs, this.#release);
     }
@@ -95,7 +101,14 @@ export class Rounds<Queue extends { readonly waitingBytes: number }> {
   /** Adds a batch that a replica has got to the next round. All held queues join that round. */
   add(replica: ServedLog, bytes: number, nowMs: number): BatchSet {
     if (this.#next === undefined) {
-      this.#next = { beganMs: nowMs, batches: 0, bytes: 0, weight: 0, commitMs: Number.POSITIVE_INFINITY };
+      this.#next = {
+        beganMs: nowMs,
+        batches: 0,
+        bytes: 0,
+        weight: 0,
+        commitMs: Number.POSITIVE_INFINITY,
+        next: undefined,
+      };
       this.#release();
     }
     const round = this.#next;
@@ -125,7 +138,13 @@ export class Rounds<Queue extends { readonly waitingBytes: number }> {
       group.commitMs = nowMs - round.beganMs;
       group.progressMs = nowMs;
     }
-    if (round === this.#awaited) this.#release();
+    if (round !== this.#awaited || round.next !== undefined) return;
+    // Timers fire up to 1 ms late.
+    const leftMs = Math.min(nowMs - round.beganMs, gathering.msMax) - 1;
+    if (!isStored || round.batches < gathering.batchesMin || leftMs <= 0) return this.#release();
+    round.next = { queues: this.#held.size + round.batches, dueMs: nowMs + leftMs };
+    this.#timer?.cancel();
+    this.#timer = this.#held.size === 0 ? undefined : this.#clock.after(leftMs, this.#release);
   }
 
   #beginSet(round: Round, replica: ServedLog): BatchSet {

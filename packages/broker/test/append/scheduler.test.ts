@@ -124,13 +124,13 @@ describe('rounds', () => {
 
   it('keeps the small batches of all groups until the round in flight is answered', async () => {
     const { client, other, log, logs, send, pass, commit, waitedMs } = setUp(2);
-    send(client, log, kib, 10);
+    send(client, log, kib, 2);
     for (const each of [...logs, ...logs]) {
       await pass(1);
       send(other, each, kib);
     }
     await commit(log, 1, 1);
-    expect(logs.map(({ proposedAt }) => proposedAt)).toEqual([[10, 12], [2]]);
+    expect(logs.map(({ proposedAt }) => proposedAt)).toEqual([[2, 4], [2]]);
     expect(waitedMs).toEqual({ commit: 4 + 3 + 2 + 1 });
   });
 
@@ -158,6 +158,33 @@ describe('rounds', () => {
     send(client, log, 100);
     await pass(17);
     expect(log.proposedAt).toEqual([5, 6]);
+  });
+
+  it('waits for the callers that a round has just answered', async () => {
+    const { scheduler, log, send, pass, commit } = setUp();
+    const callers = Array.from({ length: 3 }, () => scheduler.client());
+    for (const caller of callers) send(caller, log, 100);
+    await commit(log, 1, 6);
+    for (const caller of callers) {
+      await pass(1);
+      send(caller, log, 100);
+    }
+    await pass(0);
+    expect(log.proposedAt).toEqual([3, 6]);
+  });
+
+  it.each([
+    { batches: 2, commitMs: 5, waitMs: 0 },
+    { batches: 20, commitMs: 5, waitMs: 4 },
+    { batches: 20, commitMs: 40, waitMs: 7 },
+  ])('waits $waitMs ms for the callers of $batches batches that took $commitMs ms', async (given) => {
+    const { client, log, send, pass, commit } = setUp();
+    send(client, log, 100, given.batches);
+    await commit(log, 1, given.commitMs);
+    send(client, log, 100);
+    let waitedMs = 0;
+    for (await pass(0); log.attempts === given.batches; waitedMs += 1) await pass(1);
+    expect(waitedMs).toBe(given.waitMs);
   });
 
   it('does not wait for the slowest group of a round', async () => {
