@@ -66,6 +66,7 @@ export class ApiChannel {
         isSecure: credentials._isSecure(),
         errors: this.#errors,
         onConnected: (address, close) => framed.onConnected(address, close),
+        isAwaited: (address) => framed.isConnecting(address),
       });
     }
     this.#caller = {

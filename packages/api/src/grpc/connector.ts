@@ -57,6 +57,8 @@ export interface BoundsInit extends SilenceLimit {
   readonly errors: Map<string, unknown>;
   /** Called with `host:port`. Returns a function to call when that connection has closed. */
   readonly onConnected: (address: string, close: () => void) => () => void;
+  /** Whether calls wait for this server elsewhere, so that its silence counts. */
+  readonly isAwaited: (address: string) => boolean;
 }
 
 /**
@@ -168,7 +170,7 @@ function watch(address: string, transport: Transport, init: BoundsInit): void {
   const { socket } = session;
   const close = (): void => transport.handleDisconnect();
   const stopWatching = closeWhenSilent(init, {
-    expectsData: () => !session.destroyed && activeCalls.size > 0,
+    expectsData: () => !session.destroyed && (activeCalls.size > 0 || init.isAwaited(address)),
     bytesRead: () => (session.destroyed ? 0 : socket.bytesRead),
     ping: () => session.ping(() => {}),
     close,

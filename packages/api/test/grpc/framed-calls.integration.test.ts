@@ -95,10 +95,11 @@ async function setUp(handlers = echo, limits: Partial<Limits> = {}, init: Partia
 
 /** Passes connections on. `refuses` judges one by its first byte. */
 async function proxyTo(port: number, refuses = (_first: number) => false) {
-  const proxy = { target: '', connections: 0, sockets: [] as Socket[] };
+  const proxy = { target: '', connections: 0, isSilent: false, sockets: [] as Socket[] };
   proxy.target = await rawServer((socket) => {
     proxy.connections += 1;
     socket.once('data', (first: Buffer) => {
+      if (proxy.isSilent) return;
       if (refuses(first[0]!)) return void socket.end('HTTP/1.1 400 Bad Request\r\n\r\n');
       const upstream = connect(port, '127.0.0.1').on('error', () => {});
       closeAfterTest(() => void upstream.destroy());
@@ -234,6 +235,17 @@ describe('a framed call', () => {
     expect(calls[0]!.outcome).toBeUndefined();
     framed.unpipe().pause();
     expect(await failure).toMatchObject({ code: 'UNAVAILABLE' });
+    await eventually(() => proxy.sockets[0]!.readableEnded || proxy.sockets[0]!.destroyed, 'gRPC has disconnected');
+  });
+
+  it('notices a silent server while a call waits for its handshake', async () => {
+    const { server } = await setUp();
+    const proxy = await proxyTo(server.port);
+    const channel = openChannel(proxy.target, { silentMsMax: 400 });
+    await channel.connect(120_000);
+    proxy.isSilent = true;
+    proxy.sockets[1]!.unpipe().pause();
+    expect(await channel.connectFrames(proxy.target)).toBe(false);
     await eventually(() => proxy.sockets[0]!.readableEnded || proxy.sockets[0]!.destroyed, 'gRPC has disconnected');
   });
 });

@@ -9,6 +9,7 @@ import { ClientConnection, type ClientConnectionInit } from './client-connection
 interface Attempt {
   readonly abort: AbortController;
   isAccepted?: Promise<boolean>;
+  isOver?: boolean;
   connection?: ClientConnection | undefined;
 }
 
@@ -34,6 +35,11 @@ export class ClientConnections {
   to(address: string): ClientConnection | undefined {
     const connection = this.#attempts.get(address)?.connection;
     return connection?.isOpen ? connection : undefined;
+  }
+
+  isConnecting(address: string): boolean {
+    const attempt = this.#attempts.get(address);
+    return attempt !== undefined && !attempt.isOver;
   }
 
   /** See `ApiChannel.connectFrames`. */
@@ -77,6 +83,7 @@ export class ClientConnections {
     // If the server cannot be reached, the calls with gRPC say why.
     const connection = await this.#open(address, abort.signal, onSilent).catch(() => undefined);
     clearTimeout(late);
+    attempt.isOver = true;
     attempt.connection = abort.signal.aborted ? undefined : connection;
     if (attempt.connection !== undefined) void attempt.connection.ended.then(forget);
     else if (!this.#grpc.has(address)) forget();
