@@ -150,9 +150,11 @@ export class Deadlines {
     else this.#timer.holdProcess?.(true);
   }
 
-  /** There are no open appends. The timer stays for the next one, whose deadline is later. */
-  rest(): void {
-    this.#timer?.holdProcess?.(false);
+  /** There are no open appends. The timer stays if another may follow, whose deadline is later. */
+  rest(mayFollow: boolean): void {
+    if (mayFollow) return this.#timer?.holdProcess?.(false);
+    this.#timer?.cancel();
+    this.#timer = undefined;
   }
 
   /** All open appends. Sent ones have more time, to learn their outcome. */

@@ -298,6 +298,7 @@ export class Sender {
   /** Accepts no more appends. Earlier appends continue. */
   close(what: string): void {
     this.#appends.close(closed(what, { outcome: 'not-applied' }));
+    if (this.#appends.waiting === 0) this.#deadlines.rest(false);
     this.#tellWatchers();
   }
 
@@ -694,7 +695,7 @@ export class Sender {
     this.#unsent.fill();
     this.#schedulePump();
     if (this.#appends.waiting === 0) {
-      this.#deadlines.rest();
+      this.#deadlines.rest(this.end === undefined);
       // Delays that earlier appends caused must not use up the deadline of the next one.
       if (!this.#deadlines.hasOpeners) this.#backoff.reset();
     }

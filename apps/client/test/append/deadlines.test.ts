@@ -109,3 +109,15 @@ test('appends share one timer, which holds the process only while one of them wa
   await clock.pass(1);
   expect(outcome).toEqual({ code: 'DEADLINE_EXCEEDED', outcome: 'unknown' });
 });
+
+test.each(['before', 'after'])('no timer keeps a sender that is closed %s its last answer', async (when) => {
+  const { sender, clock, opened } = openSender();
+  outcomeOf(sender.append(record));
+  await clock.pass(0);
+  opened();
+  if (when === 'before') sender.close('producer');
+  sender.answered(place(0));
+  if (when === 'after') sender.close('producer');
+  await clock.pass(0);
+  expect(clock.timerCount).toBe(0);
+});

@@ -41,6 +41,10 @@ export class VirtualClock implements Clock {
   nowMs = 0;
   #due: { readonly atMs: number; readonly callback: () => void }[] = [];
 
+  get timerCount(): number {
+    return this.#due.length;
+  }
+
   monotonicMs(): number {
     return this.nowMs;
   }
