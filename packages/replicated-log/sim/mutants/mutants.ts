@@ -209,7 +209,7 @@ const uncompactedMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'replicated-log/src/append/leader-state.ts',
-        find: 'this.#producers.appended(id, producerEpochOf(batch), placeless);',
+        find: 'this.#producers.appended(id, producerEpochOf(batch), new PlacedBatch(baseSequenceOf(batch), count, position));',
         replace: '',
       },
     ],
