@@ -473,5 +473,5 @@ function absenceIn(
   const patterns = logs.map((log) => `"${log}"`).join(', ');
   const name = logs.find((log) => !log.endsWith('*'));
   const hint = name === undefined ? '' : `. For ordinary logs such as "${name}/0", read "${name}/*", or use logs.adopt`;
-  return `no log that this client may consume matches ${patterns}, so the consumer waits for one: check the names and the permission "consume"${hint}`;
+  return `no log that this client may consume matches ${patterns}, so the consumer waits for one: check the names, the permission "consume", and whether a log was deleted${hint}`;
 }
