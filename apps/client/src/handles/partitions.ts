@@ -115,7 +115,7 @@ export class Partitions implements FoundPartitions {
   openSenders(
     name: string | undefined,
     how: Pick<SenderSettings, 'mode' | 'isNamed' | 'settleMs'>,
-    { deletesStrays } = { deletesStrays: true },
+    { deletesStrays }: { readonly deletesStrays: boolean } = { deletesStrays: true },
   ): OpenSenders {
     const { client } = this;
     const releases: (() => void)[] = [];
