@@ -221,7 +221,9 @@ async function withChangeAfterListing(change: (cluster: Cluster) => Promise<unkn
   await backUp(cluster);
   const { catalog } = cluster.agent.node.logs;
   const list = catalog.list.bind(catalog);
-  vi.spyOn(catalog, 'list').mockImplementationOnce(async (options) => {
+  // The list that a run copies is its second.
+  const spy = vi.spyOn(catalog, 'list').mockImplementationOnce(list);
+  spy.mockImplementationOnce(async (options) => {
     const { logs } = await list(options);
     await change(cluster);
     // Without `m`, the page ends after `default`, and the next page starts after the new name.

@@ -190,7 +190,9 @@ describe('a backup', () => {
     await fill();
     const { catalog } = agent.node.logs;
     const list = catalog.list.bind(catalog);
-    const spy = vi.spyOn(catalog, 'list').mockImplementationOnce(async (options) => {
+    // The list that a run copies is its second.
+    const spy = vi.spyOn(catalog, 'list').mockImplementationOnce(list);
+    spy.mockImplementationOnce(async (options) => {
       const listed = await list(options);
       await client.logs.delete('orders');
       await fill();
