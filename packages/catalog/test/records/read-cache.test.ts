@@ -24,7 +24,7 @@ it('does not keep what was read during a change', async () => {
   expect(cache.get('a')).toBeUndefined();
 });
 
-it('stays small, whatever names the clients ask for', async () => {
+it('stays small when clients ask for many or long names', async () => {
   const { cache, read } = given();
   const keys = ['x'.repeat(257), ...Array.from({ length: 5000 }, (_, at) => `log${at}`)];
   await read(keys[0]!);
