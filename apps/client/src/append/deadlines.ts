@@ -152,7 +152,8 @@ export class Deadlines {
 
   /** There are no open appends. The timer stays if another may follow, whose deadline is later. */
   rest(mayFollow: boolean): void {
-    if (mayFollow) return this.#timer?.holdProcess?.(false);
+    this.#timer?.holdProcess?.(false);
+    if (mayFollow) return;
     this.#timer?.cancel();
     this.#timer = undefined;
   }

@@ -141,7 +141,10 @@ export class Rounds<Queue extends { readonly waitingBytes: number }> {
     if (round !== this.#awaited || round.next !== undefined) return;
     // Timers fire up to 1 ms late.
     const leftMs = Math.min(nowMs - round.beganMs, gathering.msMax) - 1;
-    if (!isStored || round.batches < gathering.batchesMin || leftMs <= 0) return this.#release();
+    if (!isStored || round.batches < gathering.batchesMin || leftMs <= 0) {
+      this.#release();
+      return;
+    }
     round.next = { queues: this.#held.size + round.batches, dueMs: nowMs + leftMs };
     this.#timer?.cancel();
     this.#timer = this.#held.size === 0 ? undefined : this.#clock.after(leftMs, this.#release);
