@@ -10,7 +10,7 @@ import {
   type ResponseOf,
   sequenceNumberOf,
 } from '@commitlog/kafka';
-import type { Clock, Timer } from '@commitlog/runtime';
+import type { Clock } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import { kafkaErrorOf, recordErrorsOf } from './errors.js';
 import { type Admitted, FailedBatches } from './failed-batches.js';
@@ -72,8 +72,8 @@ class ProduceRequests {
   #answered: Promise<unknown> = Promise.resolve();
   /** The request whose timeout runs. */
   #oldest: { readonly dueMs: number; readonly timeOut: () => void } | undefined;
-  /** Serves all requests, because it fires before the timeout of any later one. */
-  #timer: Timer | undefined;
+  /** One timer serves all requests, because it fires before the timeout of any later one. */
+  #isTimerSet = false;
 
   constructor(client: KafkaClient, components: ProduceComponents) {
     this.#client = client;
@@ -97,7 +97,7 @@ class ProduceRequests {
     try {
       await new Promise<unknown>((resolve, reject) => {
         this.#oldest = { dueMs, timeOut: () => resolve(undefined) };
-        this.#timer ??= clock.after(timeoutMs.min, this.#checkTimeout);
+        if (!this.#isTimerSet) this.#checkAfter(timeoutMs.min);
         settled.then(resolve, reject);
       });
     } finally {
@@ -110,14 +110,17 @@ class ProduceRequests {
     return { responses };
   }
 
-  readonly #checkTimeout = (): void => {
+  #checkAfter(delayMs: number): void {
     const { clock } = this.#with;
-    this.#timer = undefined;
-    if (this.#oldest === undefined) return;
-    const leftMs = this.#oldest.dueMs - clock.monotonicMs();
-    if (leftMs <= 0) this.#oldest.timeOut();
-    else this.#timer = clock.after(Math.min(leftMs, timeoutMs.min), this.#checkTimeout);
-  };
+    this.#isTimerSet = true;
+    clock.after(delayMs, () => {
+      this.#isTimerSet = false;
+      if (this.#oldest === undefined) return;
+      const leftMs = this.#oldest.dueMs - clock.monotonicMs();
+      if (leftMs <= 0) this.#oldest.timeOut();
+      else this.#checkAfter(Math.min(leftMs, timeoutMs.min));
+    });
+  }
 
   #answerOf(batch: QueuedBatch): PartitionAnswer {
     const { index, partition, log, answer } = batch;
