@@ -14,8 +14,15 @@ const heapGrowth = '--heap-growing-percent=150';
  *   setting, the next collection starts when memory has grown to 2.5 times what the last one left.
  * - The size of the old generation at which the first full collection starts, in MiB. With the
  *   default, that collection delays the start of the node.
+ * - No extra collections to shrink the heap of an idle process. They discard much of the optimized
+ *   code, so the node would be slow for seconds after each pause.
  */
-export const engineOptions: readonly string[] = ['--max-semi-space-size=4', heapGrowth, '--initial-old-space-size=64'];
+export const engineOptions: readonly string[] = [
+  '--max-semi-space-size=4',
+  heapGrowth,
+  '--initial-old-space-size=64',
+  '--no-memory-reducer',
+];
 
 /**
  * The path of an open file that would be closed: Node.js keeps its first 16 descriptors, and those
