@@ -26,7 +26,7 @@ await runSimulation(
     usage,
     isTraced: true,
     mutants,
-    seedsForMutants: 200,
+    seedsForMutants: 1000,
     workerOf: () => ({
       entry: new URL('./worker/main.ts', import.meta.url),
       // A planted bug may be in the client or the coordinator, so paths begin at the root.
