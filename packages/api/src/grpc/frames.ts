@@ -171,18 +171,18 @@ export class SocketFrames implements Frames {
     for (const part of parts) bytes += part.length;
     // To hand each small part to the socket takes longer than to copy it.
     const isCopied = bytes < 4096 * parts.length;
-    const header = Buffer.allocUnsafe(isCopied ? headerBytes + bytes : headerBytes);
-    let end = header.writeUInt32BE(bytes + flag);
+    const firstWrite = Buffer.allocUnsafe(isCopied ? headerBytes + bytes : headerBytes);
+    let end = firstWrite.writeUInt32BE(bytes + flag);
     if (isCopied) {
       for (const part of parts) {
-        header.set(part, end);
+        firstWrite.set(part, end);
         end += part.length;
       }
-      this.#socket.write(header, onSent);
+      this.#socket.write(firstWrite, onSent);
       return;
     }
     this.#socket.cork();
-    this.#socket.write(header);
+    this.#socket.write(firstWrite);
     for (const [at, part] of parts.entries()) this.#socket.write(part, at === parts.length - 1 ? onSent : undefined);
     this.#socket.uncork();
   }
