@@ -54,7 +54,7 @@ test('an awaited run() only rejects, even if it fails at once', async () => {
 
 test.each([
   [{ missingPartition: 'jobs/1' }, [expect.stringContaining('"jobs/1" is missing')]],
-  [{ matchesNoLog: true }, [expect.stringContaining('matches "jobs/*"')]],
+  [{ matchesNoLog: true }, [expect.stringMatching(/matches "jobs\/\*".*whether a log was deleted$/)]],
   [{ unreadAncestor: 'jobs/0' }, [expect.stringContaining('group reset billing --log jobs/0 --to end')]],
   [{ matchesNoLog: false }, []],
 ])('a consumer warns once of logs that it cannot get: %j', async (absence, expected) => {
