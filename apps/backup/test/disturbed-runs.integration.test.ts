@@ -167,3 +167,23 @@ it.each(['restored', 'undeleted'])('has the cursors of a log that is %s while a 
   await restoreLog(place, client, { name: 'orders' });
   expect(await cursorIn('orders')).toBe(1);
 });
+
+it('warns of cursors that it has missed, if logs appear during every attempt to read the groups', async () => {
+  const { place, client, processed } = await started();
+  await processed('orders');
+
+  const { groups } = client;
+  const describe = groups.describeForBackup.bind(groups);
+  let reads = 0;
+  vi.spyOn(client, 'groups', 'get').mockReturnValue(groups);
+  vi.spyOn(groups, 'describeForBackup').mockImplementation(async (name) => {
+    const described = await describe(name);
+    reads += 1;
+    await processed(`read-${reads}`);
+    await client.logs.create(`unread-${reads}`);
+    return described;
+  });
+  const warnings: string[] = [];
+  await backUp(place, client, { onWarning: (text) => void warnings.push(text) });
+  expect(warnings).toEqual([expect.stringMatching(/^"read-3" appeared .* lacks its cursors/)]);
+});

@@ -17,6 +17,7 @@ import { withoutDeletedLogs } from './deleted-logs.js';
 import {
   completeLogs,
   groupsOf,
+  missedCursorWarnings,
   withCursorIds,
   withDeniedCursors,
   withEarlierCursors,
@@ -86,7 +87,7 @@ export async function updateBackup(
   const clusterId = await askClusterId();
   const before = await openContents({ place, change }, clusterId, options);
   const { only } = before;
-  const found = only === undefined ? await answerTo(groupsAndLogsOf(client)) : undefined;
+  const found = only === undefined ? await answerTo(groupsAndLogsOf(client, options.onWarning)) : undefined;
   let groups = found?.groups ?? [];
   const isWanted = (name: string | undefined): boolean => only === undefined || name === only;
   const listed = (found?.logs ?? (await answerTo(logsOf(client)))).filter(
@@ -325,17 +326,23 @@ async function tryToRead({ name, id }: BackedUpLog, client: Commitlog): Promise<
 /**
  * Reads the groups before the logs, so that the backup has all records that they have processed. If
  * a log is restored or undeleted in between, its cursors are missing, so this starts again. A new
- * log looks the same, and some clusters create logs all the time: hence the limit.
+ * log looks the same, and some clusters create logs all the time, so the last attempt only warns.
  */
 async function groupsAndLogsOf(
   client: Commitlog,
+  onWarning: (text: string) => void,
 ): Promise<{ readonly groups: readonly BackedUpGroup[]; readonly logs: readonly LogDescription[] }> {
   let logs = await logsOf(client);
   for (let attemptsLeft = 2; ; attemptsLeft -= 1) {
     const known = new Set(logs.map(({ id }) => id));
     const groups = await groupsOf(client);
     logs = await logsOf(client);
-    if (attemptsLeft === 0 || logs.every(({ id }) => known.has(id))) return { groups, logs };
+    const appeared = logs.filter(({ id }) => !known.has(id));
+    if (appeared.length > 0) {
+      if (attemptsLeft > 0) continue;
+      missedCursorWarnings(appeared, groups, await groupsOf(client)).forEach(onWarning);
+    }
+    return { groups, logs };
   }
 }
 

@@ -75,6 +75,21 @@ export async function groupsOf({ groups }: Commitlog, only?: ReadonlySet<string>
   return found;
 }
 
+/** One warning for each of the logs in which a group now has a cursor that the run has not read. */
+export function missedCursorWarnings(
+  logs: readonly LogDescription[],
+  read: readonly BackedUpGroup[],
+  current: readonly BackedUpGroup[],
+): readonly string[] {
+  const cursorsOf = new Map(read.map(({ name, cursors }) => [name, cursors]));
+  return logs
+    .filter(({ id }) => current.some(({ name, cursors }) => cursors[id] && !cursorsOf.get(name)?.[id]))
+    .map(
+      ({ name }) =>
+        `"${name}" appeared while the run read the groups, so this restore point lacks its cursors. Back up again to get them`,
+    );
+}
+
 /** Adds transforms that began during the run. A restore takes their cursors from their results. */
 export function withWriters(
   known: readonly BackedUpGroup[],
