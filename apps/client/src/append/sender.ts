@@ -141,7 +141,8 @@ export class Sender {
       ...{ appends: this.#appends, unsent: this.#unsent, clock, observer },
       onAdded: () => {
         this.#schedulePump();
-        this.#deadlines.watch();
+        // An invalid record is already refused.
+        if (this.#appends.waiting > 0) this.#deadlines.watch();
       },
       onRefused: (error) => this.#refuseCall(error),
     });

@@ -121,3 +121,22 @@ test.each(['before', 'after'])('no timer keeps a sender that is closed %s its la
   await clock.pass(0);
   expect(clock.timerCount).toBe(0);
 });
+
+test('a record that cannot be encoded does not make the timer hold the process', async () => {
+  const { sender, clock, opened } = openSender();
+  let isHeld = true;
+  const after = clock.after.bind(clock);
+  vi.spyOn(clock, 'after').mockImplementation((delayMs, callback) => {
+    const timer = after(delayMs, callback);
+    return { cancel: () => timer.cancel(), holdProcess: (holds: boolean) => (isHeld = holds) };
+  });
+  outcomeOf(sender.append(record));
+  await clock.pass(0);
+  opened();
+  sender.answered(place(0));
+  await clock.pass(0);
+
+  const outcome = outcomeOf(sender.append({ ...record, time: 0.5 }));
+  await clock.pass(0);
+  expect([outcome, isHeld]).toEqual([{ code: 'INVALID_ARGUMENT', outcome: 'not-applied' }, false]);
+});
