@@ -11,6 +11,10 @@
  *     --max-warm-up SECONDS  default: 50, and 300 for Kafka
  *     --json                 prints the result as JSON, in the last line of standard output
  *
+ * A warm-up ends when the geometric mean of the cases' rates is level, which takes at least 30 s.
+ * Kafka has KRaft, one partition, `min.insync.replicas=2` and `acks=all`. Its `linger.ms` is 0 for
+ * single appends, and 5 for batches of 1 MiB.
+ *
  * The JSON has:
  *
  *     systems   for each system `peakRssMb` and the cases `one`, `inFlight64`, `inFlight1000`,

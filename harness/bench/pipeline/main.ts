@@ -10,21 +10,32 @@
  *     --baseline CHECKOUT     another checkout, built with `npm run prepare`
  *     --rounds N              how often all cases run, each time on new logs. Default: 1
  *     --warm-up SECONDS       the longest wait for a level rate on each new log. A JVM's first
- *                             warm-up is longer, unless this is 0. Default: 120
+ *                             warm-up is longer, unless this is 0. It begins again when a partition
+ *                             gets its own Raft group, up to four times as long in all. Default: 120
  *     --seconds N             measured time of each system in each case. Default: 28
  *     --fixed-rate-seconds N  replaces --seconds in the cases that do not run at full speed
- *     --slice SECONDS         measured time of a system before the other has its turn. Default: 4
+ *     --slice SECONDS         measured time of a system before the other has its turn. A single
+ *                             system is measured in one slice. Default: 4
  *     --lead-in SECONDS       load before each slice, which is not measured. Default: 1
  *     --json                  prints the result as JSON, in the last line of standard output
  *
- * Cases:
+ * The systems warm up in turns of 5 s, because an idle Node.js process loses its speed. On a shared
+ * machine, a few slices cannot show a difference of 15 %, so with --baseline, use
+ * `--slice 1 --lead-in 0 --seconds 15`. After a failure, the cases on other logs continue, and the
+ * exit status is 1. Ctrl-C prints the result so far.
+ *
+ * Cases with the same partitions and clients share one log and one warm-up:
  *
  *     12                      one client appends to 12 partitions at full speed
  *     12@1000                 the same at 1,000 records per second
  *     12@lone                 the same, but it awaits each acknowledgement
  *     12x64                   64 clients that each await one record at a time
  *     12x64@lone              only one of these clients appends
- *     12x64@cold              their first ten seconds on a new cluster
+ *     12x64@cold              their first ten seconds on a new cluster. The time begins with the
+ *                             first append, when the clients have connected and the group has its
+ *                             partitions. So it includes the creation of replicas, the opening of
+ *                             producers and the compilation of code. The two systems run one after
+ *                             the other, and swap places in each round
  *
  * Systems:
  *

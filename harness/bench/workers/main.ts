@@ -5,9 +5,11 @@
  *
  * With --json the last line of standard output is `{ "commitlog": { "jobsPerSecond",
  * "withFailingKey", "peakRssMb" }, "bullmq": { "jobsPerSecond" }, "sharing": { "one", "four" } }`.
- * The rates are medians, in jobs per second. `peakRssMb` is the worker's memory with --behind
- * records behind a failing key. `sharing` has the rates of one and of four processes on one plain
- * log, each with 20 handlers that wait 10 ms.
+ * The rates are medians, in jobs per second. The jobs are added beforehand, 1,000 at a time, which
+ * is not measured. In `withFailingKey`, every attempt fails for one customer in 20. `peakRssMb` is
+ * the peak of a new worker that passes --behind jobs of a failing key, and finishes 50 others for
+ * each 1,000. `sharing` has the rates of one and of four processes on one plain log, each with 20
+ * handlers that wait 10 ms.
  */
 import { mkdir } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
