@@ -19,3 +19,25 @@ it('keeps quotas from the administrator of a prefix', async () => {
     await expect(call()).rejects.toMatchObject({ code: 'PERMISSION_DENIED' });
   }
 });
+
+it('goes on reading while a quota has stopped the appends of the same client', { timeout: 180_000 }, async () => {
+  const { root, team, create } = await nodeWith('*, produce', '*, consume');
+  const names = Array.from({ length: 80 }, (_, at) => `bulk-${at}`);
+  await create('news', ...names);
+  await Promise.all(names.map((name) => team.log(name).append('opens the producer')));
+  await root.quotas.set('append', 'team', 1_000_000);
+
+  const value = 'x'.repeat(900_000);
+  let acknowledged = 0;
+  const writers = names.map(async (name) => {
+    for (; acknowledged < 12; acknowledged += 1) await team.log(name).append(value);
+  });
+  const written = Promise.allSettled(writers);
+  while (acknowledged < 12) {
+    const values: string[] = [];
+    for await (const record of team.log('news').read()) values.push(record.value);
+    expect(values).toEqual(['tea']);
+  }
+  await root.quotas.delete('append', 'team');
+  expect((await written).filter(({ status }) => status === 'rejected')).toEqual([]);
+});

@@ -104,16 +104,17 @@ export class ApiChannel {
   }
 
   /**
-   * Opens a second connection to a server, for calls with `CallSettings.framedTo`. It carries
+   * Opens another connection to a server, for calls with `CallSettings.framedTo`. It carries
    * frames, which cost less for each message than gRPC. It ends with the gRPC connection.
    *
    * @param address `host:port`
+   * @param lane see `CallSettings.lane`
    * @returns whether it is open. Earlier releases, proxies and crowded servers refuse it
    */
-  async connectFrames(address: string): Promise<boolean> {
+  async connectFrames(address: string, lane?: string): Promise<boolean> {
     // A call must not wait for a second attempt to reach a server that is down.
     if (this.#caller.isClosed || this.#errors.has(address)) return false;
-    return await this.#caller.framed.connect(address);
+    return await this.#caller.framed.connect(address, lane);
   }
 
   /** Refuses new calls with `CANCELLED`. Open calls continue. */

@@ -43,6 +43,8 @@ export interface CallSettings {
    * reading for `silentMsMax` counts as silent.
    */
   readonly framedTo?: string;
+  /** Any name. Each lane has a framed connection of its own, so its calls hold up no other lane. */
+  readonly lane?: string;
 }
 
 /**
@@ -144,8 +146,8 @@ function duplex(
   method: MethodDefinition,
   settings: CallSettings = {},
 ): Duplex<unknown, unknown> {
-  const { framedTo, timeoutMs } = settings;
-  const connection = framedTo === undefined || timeoutMs !== undefined ? undefined : caller.framed.to(framedTo);
+  const { framedTo, lane, timeoutMs } = settings;
+  const connection = framedTo === undefined || timeoutMs !== undefined ? undefined : caller.framed.to(framedTo, lane);
   return connection === undefined
     ? grpcDuplex(caller, path, method, settings)
     : framedDuplex(connection, caller, path, method, settings);

@@ -77,7 +77,7 @@ export class Connections {
   }
 
   /**
-   * Accepts a second connection of a client, which can also do without it. Such connections use
+   * Accepts an extra connection of a client, which can also do without it. Such connections use
    * only the first half of each limit, and give way, so that they never lock out another client.
    *
    * @returns false if the caller must close it

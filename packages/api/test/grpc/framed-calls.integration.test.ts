@@ -304,6 +304,7 @@ describe('a call uses gRPC instead', () => {
     await channel.connect(120_000);
     for (const text of ['tea', 'milk'])
       expect(await exchange(await connectAndAppend(channel, proxy.target), text)).toEqual([text]);
+    expect(await channel.connectFrames(proxy.target, 'another lane')).toBe(false);
     expect([proxy.connections, ...calls.map(({ isFramed }) => isFramed)]).toEqual([2, false, false]);
 
     isHttp2Only = false;

@@ -7,6 +7,7 @@ import { ClientConnection, type ClientConnectionInit } from './client-connection
 
 /** An attempt to connect, and its result. */
 interface Attempt {
+  readonly lane: string;
   readonly abort: AbortController;
   isAccepted?: Promise<boolean>;
   isOver?: boolean;
@@ -14,15 +15,15 @@ interface Attempt {
 }
 
 /**
- * The framed connections of a channel. Each ends with the gRPC connection to its server. So does
- * the memory of a failed attempt: the server may be an earlier release, a proxy or crowded, and
- * only a new connection is worth another try.
+ * The framed connections of a channel, one for each server and lane. Each ends with the gRPC
+ * connection to its server. So does the memory of a failed attempt: the server may be an earlier
+ * release, a proxy or crowded, and only a new connection is worth another try.
  */
 export class ClientConnections {
   readonly #init: Omit<ClientConnectionInit, 'onSilent'>;
   readonly #credentials: ChannelCredentials;
   /** By `host:port`. */
-  readonly #attempts = new Map<string, Attempt>();
+  readonly #attempts = new Map<string, Set<Attempt>>();
   /** For each connection of gRPC, the function that closes it. */
   readonly #grpc = new Map<string, () => void>();
 
@@ -32,21 +33,23 @@ export class ClientConnections {
   }
 
   /** The open connection to a server. */
-  to(address: string): ClientConnection | undefined {
-    const connection = this.#attempts.get(address)?.connection;
+  to(address: string, lane = ''): ClientConnection | undefined {
+    const connection = this.#attemptsTo(address).find((attempt) => attempt.lane === lane)?.connection;
     return connection?.isOpen ? connection : undefined;
   }
 
   isConnecting(address: string): boolean {
-    const attempt = this.#attempts.get(address);
-    return attempt !== undefined && !attempt.isOver;
+    return this.#attemptsTo(address).some(({ isOver }) => !isOver);
   }
 
   /** See `ApiChannel.connectFrames`. */
-  async connect(address: string): Promise<boolean> {
+  async connect(address: string, lane = ''): Promise<boolean> {
     if (!allowsFrames(this.#credentials)) return false;
-    const attempt = this.#attempts.get(address) ?? { abort: new AbortController() };
-    this.#attempts.set(address, attempt);
+    const attempts = this.#attemptsTo(address);
+    const known = attempts.find((attempt) => attempt.lane === lane);
+    if (known === undefined && attempts.some(({ isOver, connection }) => isOver && !connection)) return false;
+    const attempt = known ?? { lane, abort: new AbortController() };
+    this.#attempts.set(address, new Set([...attempts, attempt]));
     attempt.isAccepted ??= this.#try(address, attempt);
     return await attempt.isAccepted;
   }
@@ -66,17 +69,26 @@ export class ClientConnections {
     for (const address of this.#attempts.keys()) this.#retire(address);
   }
 
+  #attemptsTo(address: string): readonly Attempt[] {
+    return [...(this.#attempts.get(address) ?? [])];
+  }
+
   #retire(address: string): void {
-    const attempt = this.#attempts.get(address);
+    const attempts = this.#attemptsTo(address);
     this.#attempts.delete(address);
-    if (attempt?.connection === undefined) attempt?.abort.abort();
-    else attempt.connection.close();
+    for (const { connection, abort } of attempts) {
+      if (connection === undefined) abort.abort();
+      else connection.close();
+    }
   }
 
   async #try(address: string, attempt: Attempt): Promise<boolean> {
     const { abort } = attempt;
-    const isCurrent = (): boolean => this.#attempts.get(address) === attempt;
-    const forget = (): void => void (isCurrent() && this.#attempts.delete(address));
+    const isCurrent = (): boolean => this.#attemptsTo(address).includes(attempt);
+    const forget = (): void => {
+      const attempts = this.#attempts.get(address);
+      if (attempts?.delete(attempt) && attempts.size === 0) this.#attempts.delete(address);
+    };
     // The gRPC connection may have no call, and would still count as working.
     const onSilent = (): void => void (isCurrent() && this.#grpc.get(address)?.());
     const late = setTimeout(() => abort.abort(), handshakeMsMax);
