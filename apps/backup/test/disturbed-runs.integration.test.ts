@@ -179,7 +179,8 @@ it('warns of cursors that it has missed, if logs appear during every attempt to 
   vi.spyOn(groups, 'describeForBackup').mockImplementation(async (name) => {
     const described = await describe(name);
     reads += 1;
-    await processed(`read-${reads}`);
+    await client.logs.create(`read-${reads}`);
+    await client.groups.reset('workers', { logs: [`read-${reads}`], to: { offset: 0 } });
     await client.logs.create(`unread-${reads}`);
     return described;
   });

@@ -83,7 +83,7 @@ export function missedCursorWarnings(
 ): readonly string[] {
   const cursorsOf = new Map(read.map(({ name, cursors }) => [name, cursors]));
   return logs
-    .filter(({ id }) => current.some(({ name, cursors }) => cursors[id] && !cursorsOf.get(name)?.[id]))
+    .filter(({ id }) => current.some(({ name, cursors }) => id in cursors && cursorsOf.get(name)?.[id] === undefined))
     .map(
       ({ name }) =>
         `"${name}" appeared while the run read the groups, so this restore point lacks its cursors. Back up again to get them`,
