@@ -39,8 +39,7 @@ export interface CallSettings {
   /**
    * The `host:port` that the call goes to. A bidirectional call without a time limit then uses the
    * connection of `ApiChannel.connectFrames` if it is open, and otherwise gRPC. The calls on it
-   * share one window. So a call that is not read holds up the others, and a server that stops
-   * reading for `silentMsMax` counts as silent.
+   * share one window. So a call that is not read holds up the others.
    */
   readonly framedTo?: string;
   /** Any name. Each lane has a framed connection of its own, so its calls hold up no other lane. */

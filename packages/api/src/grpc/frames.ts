@@ -36,8 +36,9 @@ export interface FramesInit {
 
 export interface SocketFramesInit extends FramesInit {
   /**
-   * Whether to answer with an empty frame when one arrives, and while a long frame is arriving. So
-   * the other side can find out within a second whether this one is alive. Default: false.
+   * Whether to send an empty frame when one arrives, while a long frame is arriving, and while
+   * reading is paused. So the other side can find out within a second whether this one is alive.
+   * Default: false.
    */
   readonly answersPings?: boolean;
 }
@@ -53,6 +54,8 @@ const checksPerSilence = 4;
 const idleChecksMax = 2;
 /** Minimum time between two answers to pings, in ms. */
 const answerEveryMs = 50;
+/** A paused connection sees no pings, so it answers at this interval, in ms. */
+const pausedAnswerEveryMs = 250;
 /** Time for an error to reach the other side, in ms. */
 const lingerMs = 500;
 /** For this time in each turn of the event loop, a connection's data is handled, in ms. */
@@ -80,6 +83,7 @@ export class SocketFrames implements Frames {
   #isPinged = false;
   #answeredAtMs = Number.NEGATIVE_INFINITY;
   #isPaused = false;
+  #endPausedAnswers: (() => void) | undefined;
   #unsharedBytes = 0;
   /** When the time of this turn was first checked. */
   #turnSinceMs: number | undefined;
@@ -93,6 +97,7 @@ export class SocketFrames implements Frames {
       this.#end = (error) => {
         this.#isOver = true;
         endChecks();
+        this.#endPausedAnswers?.();
         reject(error);
       };
     });
@@ -124,6 +129,10 @@ export class SocketFrames implements Frames {
     this.#isPaused = isPaused;
     if (isPaused) this.#socket.pause();
     else this.#socket.resume();
+    this.#endPausedAnswers?.();
+    if (isPaused && this.#answersPings && !this.#isOver) {
+      this.#endPausedAnswers = checkRegularly(pausedAnswerEveryMs, () => this.#answerPing());
+    }
   }
 
   receive(onFrame: (frame: Buffer) => void): Promise<never> {

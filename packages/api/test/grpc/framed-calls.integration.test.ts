@@ -238,6 +238,25 @@ describe('a framed call', () => {
     await eventually(() => proxy.sockets[0]!.readableEnded || proxy.sockets[0]!.destroyed, 'gRPC has disconnected');
   });
 
+  it('does not take a server for silent that has stopped reading', async () => {
+    const { server } = await setUp({ append: (_requests, { signal }) => until(signal) });
+    const proxy = await proxyTo(server.port);
+    const channel = openChannel(proxy.target, { silentMsMax: 1500 });
+    await channel.connect(120_000);
+    const call = await connectAndAppend(channel, proxy.target);
+    let failure: unknown;
+    void failureOf(drain(call)).then((error) => (failure = error));
+    for (let count = 0; count < 6; count += 1) void call.write(request(Buffer.alloc(mebibyte)));
+    const framed = proxy.sockets[3]!;
+    const { bytesRead } = framed;
+    await eventually(
+      () => failure !== undefined || framed.bytesRead >= bytesRead + 16 * 4,
+      'it has sent 16 signs of life',
+    );
+    expect(failure).toBeUndefined();
+    call.cancel();
+  });
+
   it('notices a silent server while a call waits for its handshake', async () => {
     const { server } = await setUp();
     const proxy = await proxyTo(server.port);

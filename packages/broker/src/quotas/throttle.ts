@@ -45,7 +45,7 @@ interface Turn {
 
 /** Small transfers share a turn up to this much of the rate, or large ones would starve them. */
 const turnMs = 250;
-/** More than the SDK has in flight. */
+/** The SDK has this much in flight only if it writes to many logs. */
 const waitingBytesMax = 48 * 2 ** 20;
 /** The memory of a waiting transfer, which limits their number. */
 const feeBytes = 1024;
