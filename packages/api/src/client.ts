@@ -62,6 +62,8 @@ export { TlsHandshakeError } from './grpc/tls-handshake-error.js';
 export { pemFiles, type TlsMaterial } from './grpc/tls-material.js';
 export { tracing } from './grpc/tracing.js';
 export { requireOffset } from './integers.js';
+/** @internal */
+export { lettersNameOf, sourceNameOf } from './letter-names.js';
 export { isLogName, logNameProblem } from './log-name.js';
 /** @internal */
 export { cutErrorText, retryErrorsMax, type WaitReason } from './log-status.js';

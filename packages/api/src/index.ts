@@ -96,6 +96,8 @@ export { pemFiles, type TlsMaterial, TlsMaterialError } from './grpc/tls-materia
 export { tracing } from './grpc/tracing.js';
 export { type GrpcCodeName, grpcCodeName, grpcCodes } from './grpc-code.js';
 export { requireInteger, requireOffset } from './integers.js';
+/** @internal */
+export { lettersNameOf, sourceNameOf } from './letter-names.js';
 export { defaultLog, hasHyphenPart, isClassicLogName, isLogName, logNameProblem, requireLogName } from './log-name.js';
 /** @internal */
 export { cutErrorText, explainWait, retryErrorsMax } from './log-status.js';

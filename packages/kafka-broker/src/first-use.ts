@@ -1,4 +1,4 @@
-import { ApiError, type ApiErrorCode } from '@commitlog/api';
+import { ApiError, type ApiErrorCode, sourceNameOf } from '@commitlog/api';
 import type { LogSettings } from '@commitlog/broker';
 import { KafkaError } from '@commitlog/kafka';
 import { type Clock, type Logger, sleep } from '@commitlog/runtime';
@@ -33,7 +33,6 @@ const lasting: readonly ApiErrorCode[] = [
 const waitMsMax = 4000;
 /** A creation waits for the pending deletion of its name, so it is repeated only this often. */
 const pendingMs = 30_000;
-const deadSuffix = '.dead';
 /** Maximum number of refused names that a node remembers. Then it pauses, and forgets them. */
 const refusedMax = 1000;
 const pauseMs = 3_600_000;
@@ -156,8 +155,8 @@ async function wasDeleted(name: string, { session }: Client): Promise<boolean> {
 
 /** The topic whose dead letters have this name, if the client may use it. */
 async function sourceOfLetters(name: string, { topics }: Client): Promise<Topic | undefined> {
-  if (!name.endsWith(deadSuffix)) return undefined;
-  const source = name.slice(0, -deadSuffix.length);
+  const source = sourceNameOf(name);
+  if (source === undefined) return undefined;
   const found = (await topics.findEach([source])).get(source)!;
   return found instanceof KafkaError ? undefined : found;
 }

@@ -1,4 +1,4 @@
-import { ApiError, isLogName, requireLogName } from '@commitlog/api';
+import { ApiError, isLogName, requireLogName, sourceNameOf } from '@commitlog/api';
 import { formerSourceOf } from '@commitlog/auth/server';
 import type { Action, CatalogEntry, CatalogLog, NamedLogs } from '@commitlog/broker';
 import { contentTypeOf, partitionedNameOf, traitsOf, withCatalog } from '@commitlog/broker/internal';
@@ -11,7 +11,6 @@ import type { ConsoleRequest } from './request.js';
 
 /** A page ends with the row that reaches one of these limits. */
 const page = { rows: 50, logs: 1000 };
-const lettersSuffix = '.dead';
 
 /** One page of the logs that the visitor may use. */
 export async function logsOf(request: ConsoleRequest): Promise<LogsAnswer> {
@@ -86,8 +85,8 @@ async function rowOf({ logs: all, partitioned }: NamedLogs, request: ConsoleRequ
 /** Unless a log has this name, `orders.dead` stands for the dead letters of all partitions. */
 async function lettersRowOf(name: string, request: ConsoleRequest): Promise<LogRow | undefined> {
   const { names, permissions } = request.session;
-  const sourceName = name.slice(0, -lettersSuffix.length);
-  if (!name.endsWith(lettersSuffix) || !isLogName(sourceName)) return undefined;
+  const sourceName = sourceNameOf(name);
+  if (sourceName === undefined || !isLogName(sourceName)) return undefined;
   const source = await names.find(sourceName);
   if (source?.partitioned === undefined || !permissions.may('any', source)) return undefined;
   if ((await names.find(name)) !== undefined) return undefined;
@@ -113,7 +112,7 @@ export async function logOf(request: ConsoleRequest): Promise<LogAnswer> {
   const letters = await lettersRowOf(name, request);
   if (letters !== undefined) {
     const { shown, groups } = (await figuresOf([letters], request))[0]!;
-    return { ...shown, groups, lettersOf: name.slice(0, -lettersSuffix.length) };
+    return { ...shown, groups, lettersOf: sourceNameOf(name)! };
   }
   const named = await names.find(name);
   if (named !== undefined) permissions.requireKnown(name, named);

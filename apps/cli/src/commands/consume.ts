@@ -1,4 +1,4 @@
-import { partitionName } from '@commitlog/api';
+import { lettersNameOf, partitionName, sourceNameOf } from '@commitlog/api';
 import { identify } from '@commitlog/backup/internal';
 import type { Commitlog, ReadFrom } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
@@ -33,8 +33,6 @@ interface TailOptions extends ReadingOptions {
 }
 
 type ReadingFrom = ReadingOptions & { readonly from: ReadFrom };
-
-const lettersSuffix = '.dead';
 
 const footer = `
 With --output ndjson, each record is a line { offset, term, timeMs, producerTimeMs, key, headers, value }. Bytes that are not valid UTF-8
@@ -145,9 +143,10 @@ function consume(options: ReadingFrom, invocation: Invocation): Promise<void> {
 /** The partitions or dead-letter logs that a name stands for; `undefined` for a plain log. */
 async function partsOf(log: Commitlog, signal: AbortSignal): Promise<readonly string[] | undefined> {
   if (log.foundPartitions !== undefined) return log.foundPartitions.partitions.map(({ name }) => name);
-  if (!log.name.endsWith(lettersSuffix) || !(await identify(log, signal)).isPartitioned) return undefined;
-  const source = await untilAborted(findPartitioned(log.logs, log.name.slice(0, -lettersSuffix.length)), signal);
-  return source && partitionNames(source).map((name) => `${name}${lettersSuffix}`);
+  const sourceName = sourceNameOf(log.name);
+  if (sourceName === undefined || !(await identify(log, signal)).isPartitioned) return undefined;
+  const source = await untilAborted(findPartitioned(log.logs, sourceName), signal);
+  return source && partitionNames(source).map(lettersNameOf);
 }
 
 /** @throws CommandError `usage` */

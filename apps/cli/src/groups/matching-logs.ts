@@ -1,10 +1,9 @@
-import { awaitedAncestors, defaultLog, type PartitionProgress, partitionName } from '@commitlog/api';
+import { awaitedAncestors, defaultLog, type PartitionProgress, partitionName, sourceNameOf } from '@commitlog/api';
 import type { Commitlog, CommitlogError } from '@commitlog/client';
 import { findPartitioned, listLogs, partitionNames } from '../log-lists.js';
 
 /** Number of logs whose permission is checked at the same time. */
 const checksMax = 64;
-const lettersSuffix = '.dead';
 
 /** The existing logs that match names and patterns, by the rules of the group coordinator. */
 export async function matchingLogs(client: Commitlog, patterns: readonly string[]): Promise<string[]> {
@@ -30,7 +29,8 @@ export async function matchingLogs(client: Commitlog, patterns: readonly string[
 
 /** The existing logs such as `orders/0.dead`, for the name `orders.dead`. */
 async function partitionLetters({ logs }: Commitlog, name: string): Promise<string[]> {
-  const source = name.endsWith(lettersSuffix) && (await findPartitioned(logs, name.slice(0, -lettersSuffix.length)));
+  const sourceName = sourceNameOf(name);
+  const source = sourceName !== undefined && (await findPartitioned(logs, sourceName));
   if (!source) return [];
   const listed = await listLogs(logs, { prefix: `${source.name}/` });
   const partitions = new Set(listed.filter(({ partition }) => partition?.id === source.id).map(({ id }) => id));

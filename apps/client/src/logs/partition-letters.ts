@@ -1,4 +1,4 @@
-import type { PartitionLayout } from '@commitlog/api/client';
+import { type PartitionLayout, sourceNameOf } from '@commitlog/api/client';
 import { hasErrorCode, sleep } from '@commitlog/runtime';
 import type { LogScope } from '../connection/log-scope.js';
 import type { LogDescription } from '../public/logs.js';
@@ -6,13 +6,7 @@ import { findLog } from './log-lookup.js';
 import { LogsClient } from './logs-client.js';
 import type { Following } from './partition-watch.js';
 
-/*
- * Each partition of `orders` has its own dead-letter log, from its first letter on. Unless a log
- * has the name `orders.dead`, that name stands for all of them.
- */
-
-const suffix = '.dead';
-/** How a server refuses that name in a call that needs logs. */
+/** How a server refuses a name such as `orders.dead` in a call that needs logs. */
 const refusalCodes = ['LOG_NOT_FOUND', 'PERMISSION_DENIED'] as const;
 /** Interval at which a read with `follow` looks for new dead-letter logs. */
 const listEveryMs = 1000;
@@ -26,12 +20,13 @@ interface LetterLog {
 
 /** Whether a server refuses a call for one log in this way, if its name stands for several. */
 export function mayNameLetters({ init }: LogScope, refusal: unknown): boolean {
-  return init.log.endsWith(suffix) && hasErrorCode(refusal, ...refusalCodes);
+  return sourceNameOf(init.log) !== undefined && hasErrorCode(refusal, ...refusalCodes);
 }
 
-/** @returns `undefined` unless the part before the suffix is the name of a partitioned log */
+/** @returns `undefined` unless the part before `.dead` is the name of a partitioned log */
 export async function findLetters({ first }: LogScope, lettersName: string): Promise<PartitionLetters | undefined> {
-  const name = lettersName.slice(0, -suffix.length);
+  const name = sourceNameOf(lettersName);
+  if (name === undefined) return undefined;
   // The log with exactly this name comes first.
   for await (const source of new LogsClient(first).list({ prefix: name, partitioned: true })) {
     if (source.name !== name) break;
@@ -50,7 +45,7 @@ export async function findLetters({ first }: LogScope, lettersName: string): Pro
 export async function expandLetters(scope: LogScope, names: readonly string[], refusal: unknown): Promise<string[]> {
   if (!hasErrorCode(refusal, ...refusalCodes)) throw refusal;
   const expand = async (name: string): Promise<readonly string[]> => {
-    const logs = (name.endsWith(suffix) ? await findLetters(scope, name) : undefined)?.current.logs ?? [];
+    const logs = (await findLetters(scope, name))?.current.logs ?? [];
     return logs.length === 0 || (await findLog(scope, name)) !== undefined ? [name] : logs.map(({ log }) => log);
   };
   const expanded = (await Promise.all(names.map(expand))).flat();

@@ -1,4 +1,4 @@
-import { ApiError, defaultLog, partitionName } from '@commitlog/api';
+import { ApiError, defaultLog, lettersNameOf, partitionName, sourceNameOf } from '@commitlog/api';
 import type { Catalog, PartitionedLog } from '@commitlog/catalog';
 import { parsePartition, partitionsText } from '@commitlog/catalog/internal';
 import type { Caller } from '../calls/call.js';
@@ -15,7 +15,6 @@ const comparedCharactersMax = 64;
 const namedMax = 3;
 /** Maximum number of wrong characters in a name. */
 const mistakesMax = 3;
-const lettersSuffix = '.dead';
 const restoreText = 'its restore from a backup is not finished';
 
 /**
@@ -145,12 +144,12 @@ async function lettersText(
   mayUse: Caller['mayUse'],
   catalog: Pick<Catalog, 'partitioned'>,
 ): Promise<string | undefined> {
-  if (!name.endsWith(lettersSuffix)) return undefined;
-  const source = name.slice(0, -lettersSuffix.length);
+  const source = sourceNameOf(name);
+  if (source === undefined) return undefined;
   const first = partitionName(source, 0);
   const mayKnowSource = source !== '' && [name, first].some((each) => mayUse(each, anyAction));
   if (!mayKnowSource || (await catalog.partitioned.find(source)) === undefined) return undefined;
-  return `each partition of "${source}" has its own dead-letter log, such as "${first}${lettersSuffix}". A read or a consumer of "${name}" gets the letters of all, but this call does not`;
+  return `each partition of "${source}" has its own dead-letter log, such as "${lettersNameOf(first)}". A read or a consumer of "${name}" gets the letters of all, but this call does not`;
 }
 
 /** Earlier releases have not marked partitions, so the name is the only evidence. */

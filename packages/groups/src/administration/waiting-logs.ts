@@ -1,9 +1,8 @@
-import { partitionName } from '@commitlog/api';
+import { lettersNameOf, partitionName, sourceNameOf } from '@commitlog/api';
 import type { CatalogLog } from '@commitlog/catalog';
 import { decodeLog, keys, ownCopy, partitionedNameOf } from '@commitlog/catalog/internal';
 import type { SystemStore } from '@commitlog/cluster';
 import { type Clock, sleep } from '@commitlog/runtime';
-import { lettersNameOf, sourceNameOf } from '../logs/letter-names.js';
 import type { IndexedLog } from '../logs/log-index.js';
 import { type ConsumeRules, isPrefix } from '../logs/selections.js';
 import { isBacklog, subscribersOf } from '../logs/subscriptions.js';

@@ -1,7 +1,6 @@
-import { ApiError, type Principal, partitionName, type Security } from '@commitlog/api';
+import { ApiError, lettersNameOf, type Principal, partitionName, type Security, sourceNameOf } from '@commitlog/api';
 import { type NameKind, subjectOf } from '@commitlog/auth/server';
 import { groupPermissionsText, isSourceDenied, partitionPermissionsText } from '@commitlog/broker/internal';
-import { lettersNameOf, sourceNameOf } from './letter-names.js';
 import type { LogIndex } from './log-index.js';
 
 /** Decides who may do what with groups and their logs. */

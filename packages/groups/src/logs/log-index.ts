@@ -1,4 +1,11 @@
-import { awaitedAncestors, defaultLog, type PartitionProgress, partitionName } from '@commitlog/api';
+import {
+  awaitedAncestors,
+  defaultLog,
+  lettersNameOf,
+  type PartitionProgress,
+  partitionName,
+  sourceNameOf,
+} from '@commitlog/api';
 import type { LogPartition } from '@commitlog/catalog';
 import {
   decodeLog,
@@ -14,7 +21,6 @@ import { type KeyValue, KvError } from '@commitlog/kv';
 import { type Clock, type Logger, sleep, Wakeup } from '@commitlog/runtime';
 import type { AwaitedLog } from '../state/ancestor-waits.js';
 import { partitionKey, type Topic } from '../state/kafka-holdings.js';
-import { lettersNameOf, sourceNameOf } from './letter-names.js';
 
 /** A log that exists, as groups need to know it. */
 export interface IndexedLog {
