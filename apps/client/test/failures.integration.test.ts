@@ -14,7 +14,7 @@ test('all logs continue when one of three zones is lost', { timeout: 300_000 }, 
     [node.log, node.system.opened].map((group) => {
       const { voters = [], outgoing = [] } = group?.member.status.configuration.configuration ?? {};
       return [...voters, ...outgoing]
-        .map((member) => zones[member.split('@')[0]!])
+        .map((member) => zones[member.split('@')[0]!]!)
         .sort()
         .join('');
     });
@@ -36,7 +36,7 @@ test('all logs continue when one of three zones is lost', { timeout: 300_000 }, 
 test('a node acknowledges nothing after a failed fsync of the log "default", and stops serving', async () => {
   let isBroken = false;
   let failedSyncs = 0;
-  const { open } = nodeFiles;
+  const open = nodeFiles.open.bind(nodeFiles);
   const spy = vi.spyOn(nodeFiles, 'open').mockImplementation(async (path, ...rest) => {
     const file = await open(path, ...rest);
     const sync = file.sync.bind(file);
@@ -48,7 +48,13 @@ test('a node acknowledges nothing after a failed fsync of the log "default", and
     return file;
   });
   onTestFinished(() => spy.mockRestore());
-  const logger = { debug() {}, info() {}, warn() {}, error: vi.fn() };
+  const errors: string[] = [];
+  const logger = {
+    debug() {},
+    info() {},
+    warn() {},
+    error: (_: unknown, message: string) => void errors.push(message),
+  };
   await using cluster = await createTestCluster({ nodes: 1, logger });
   await using client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: '1min' });
   const log = client.log('default');
@@ -57,8 +63,9 @@ test('a node acknowledges nothing after a failed fsync of the log "default", and
   isBroken = true;
   const abort = new AbortController();
   const appended = log.append('after', { signal: abort.signal });
-  const messages = () => logger.error.mock.calls.map(([, message]) => message);
-  await expect.poll(messages, patiently).toContain('this node has failed permanently, and no longer serves requests');
+  await expect
+    .poll(() => errors, patiently)
+    .toContain('this node has failed permanently, and no longer serves requests');
   abort.abort();
   await expect(appended).rejects.toMatchObject({ outcome: 'unknown' });
   expect(failedSyncs).toBe(1);
