@@ -76,5 +76,10 @@ async function transact({ model, durationMs, note }: World, { tell, lines, rando
   const outcomes: Record<string, Outcome> = { committed: 'acknowledged', aborted: 'refused' };
   for (const [log, record] of sent) log.ledger.note(record, outcomes[line] ?? 'optional');
   const purged = logs.find(({ absence }) => absence.wasSince(beganMs));
-  if (!(line in outcomes)) model.reportError("Java's producer", purged, beganMs, line);
+  if (line in outcomes) return;
+  model.reportError("Java's producer", purged, beganMs, line);
+  // The job restarts, also at the end of the run. Otherwise readers would wait for the timeout.
+  tell('abort');
+  const [restart] = (await once(lines, 'outcome')) as [string];
+  if (restart !== 'aborted') model.report('stuck', `Java's producer cannot restart: ${restart}`);
 }
