@@ -57,8 +57,11 @@ export async function audit({ model }: World, client: Commitlog<Numbered>, log: 
       model.report(fault === 'reordered' ? 'lost' : 'duplicated', `${idOf(value)} is ${fault} in ${log.name}`);
     }
   } catch (error) {
-    const isOvertaken = (error as CommitlogError).code === 'OFFSET_OUT_OF_RANGE' && log.trimming.wasSince(beganMs);
-    if (!isOvertaken) model.reportError(`a read of ${log.name}`, log, beganMs, error);
+    const { code, message } = error as CommitlogError;
+    const isOvertaken = code === 'OFFSET_OUT_OF_RANGE' && log.trimming.wasSince(beganMs);
+    // While `customers` is missing, Java's sends block, and its transaction can outlast a read.
+    const isHeldBack = message.includes('open transaction "checkpoints"') && model.customers.absence.wasSince(beganMs);
+    if (!isOvertaken && !isHeldBack) model.reportError(`a read of ${log.name}`, log, beganMs, error);
     return;
   }
   // Compaction may have removed all but the last record of a key.
