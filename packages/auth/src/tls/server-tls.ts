@@ -10,8 +10,8 @@ import { certificatesOf } from '../pem.js';
 import { WatchedFiles } from '../watched-files.js';
 import { type CredentialPaths, type Credentials, readCredentials } from './credential-files.js';
 import type { KeyPair } from './key-pair.js';
-import { KnownServers } from './known-servers.js';
-import { Peer, type PresentedChain } from './peer.js';
+import { KnownPeers } from './known-peers.js';
+import { chainOf, Peer, type PresentedChain } from './peer.js';
 import type { Validity } from './validity.js';
 
 /** Settings of {@link openServerTls}. */
@@ -94,7 +94,7 @@ export class ServerTls {
   readonly #checkCertificate: ServerTlsComponents['checkCertificate'];
   readonly #watched: WatchedFiles;
   readonly #peers: Map<Connection, Peer> = new Map();
-  readonly #servers: KnownServers = new KnownServers();
+  readonly #known: KnownPeers = new KnownPeers();
   readonly #listeners: Set<() => void> = new Set();
   #credentials: Credentials | undefined;
   /** The file of revocation lists that is in use, including ignored lists. */
@@ -220,7 +220,7 @@ export class ServerTls {
     const { authorities } = this.#credentials!;
     let problem: string | undefined;
     try {
-      const peer = this.#servers.peerOf(certificate, authorities);
+      const peer = this.#known.peerOf(chainOf(certificate), authorities);
       problem = peer.problem(this.#credentials!, this.#clock.wallMs());
     } catch (error) {
       problem = `its certificates cannot be read: ${wordsOf(error)}`;
@@ -360,7 +360,7 @@ export class ServerTls {
   #admit(connection: Connection): void {
     let peer: Peer;
     try {
-      peer = new Peer(connection.presented, this.#credentials!.authorities);
+      peer = this.#known.peerOf(connection.presented, this.#credentials!.authorities);
     } catch (error) {
       const reason = `its certificates cannot be read: ${wordsOf(error)}`;
       this.#end(connection, { name: '', serialNumber: '' }, reason);

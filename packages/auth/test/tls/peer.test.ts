@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { Revocations } from '../../src/crl/revocations.js';
+import { KnownPeers } from '../../src/tls/known-peers.js';
 import { Peer } from '../../src/tls/peer.js';
 import { validitiesOf } from '../../src/tls/validity.js';
 import {
@@ -201,4 +202,17 @@ describe('a peer', () => {
     const many = read(...Array.from({ length: 11 }, () => direct));
     expect(() => new Peer(many, [])).toThrow(/presented 11 certificates, expected at most 10/);
   });
+});
+
+it('reads a known chain again only if it or the CAs have changed', () => {
+  const known = new KnownPeers();
+  const authorities = read(root.certificatePem);
+  const problemOf = (peer: Peer) =>
+    peer.problem({ authorityValidities: validitiesOf(authorities), revocations: Revocations.none }, nowMs);
+  const chain = [below, between.certificatePem];
+  const peer = known.peerOf(read(...chain), authorities);
+  expect(problemOf(peer)).toBeUndefined();
+  expect(known.peerOf(read(...chain), authorities)).toBe(peer);
+  expect(problemOf(known.peerOf(read(below), authorities))).toBe('its CA is not trusted');
+  expect(problemOf(known.peerOf(read(...chain), read(other.certificatePem)))).toBe('its CA is not trusted');
 });
