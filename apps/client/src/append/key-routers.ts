@@ -9,9 +9,14 @@ import type { Sender } from './sender.js';
 export interface RouterPartitions {
   /** The sender for appends without a producer. */
   readonly senderOf: (log: string, partitioning: Partitioning) => Sender;
+  /** See `LogScope.locate`. */
+  readonly locate: (log: string) => void;
   /** See {@link Sender.doubtProducer}. */
   readonly doubtProducers: (log: string) => void;
 }
+
+/** Number of partitions that are located before their first append. */
+const locatedAheadMax = 64;
 
 /** The routers of one client. */
 export class KeyRouters {
@@ -41,9 +46,7 @@ export class KeyRouters {
       known.close(new CommitlogError('LOG_NOT_FOUND', message, { outcome: 'not-applied' }));
       for (const sender of known.senders) sender.router = undefined;
     }
-    const router = isSame
-      ? known
-      : new KeyRouter(partitioning, (at, now) => this.#partitions.senderOf(partitionName(name, at), now));
+    const router = isSame ? known : this.#newRouter(name, partitioning);
     router.forgetClosed();
     router.grown(partitioning);
     this.#shared.set(name, router);
@@ -69,5 +72,18 @@ export class KeyRouters {
     const all = [...this.#added, ...this.#shared.values()];
     for (const router of all) router.close(closed('the log', { outcome: 'not-applied' }));
     return all.filter(({ isIdle }) => !isIdle).map((router) => router.idle());
+  }
+
+  /** A program that needs a second partition will need more, so they share one lookup. */
+  #newRouter(name: string, partitioning: Partitioning): KeyRouter {
+    let isFirst = true;
+    return new KeyRouter(partitioning, (partition, now) => {
+      const sender = this.#partitions.senderOf(partitionName(name, partition), now);
+      const aheadCount = isFirst ? 0 : Math.min(locatedAheadMax, now.count - 1);
+      for (let ahead = 1; ahead <= aheadCount; ahead += 1)
+        this.#partitions.locate(partitionName(name, (partition + ahead) % now.count));
+      isFirst = false;
+      return sender;
+    });
   }
 }

@@ -136,6 +136,7 @@ export class LogScope {
       first?.routers ??
       new KeyRouters(weakMap(), {
         senderOf: (log, partitioning) => this.of(log).useAsPartition(partitioning).appends,
+        locate: (log) => this.#table.byName.get(log)?.locate(),
         doubtProducers: (log) => this.#table.byName.get(log)?.doubtProducers(),
       });
     this.connections = first?.connections ?? new Connections(init, components);
@@ -242,6 +243,11 @@ export class LogScope {
     if (!hasGrownFrom(state.directory.partitioning ?? partitioning, partitioning)) state.appends = undefined;
     state.directory.partitioning = partitioning;
     return this;
+  }
+
+  /** Asks for the log's servers in the background, unless an earlier lookup was answered. */
+  locate(): void {
+    if (!this.#isClosed && this.cluster.servers.length === 0) void this.directory.refresh();
   }
 
   /** See {@link Sender.doubtProducer}. Does not wake the scope. */

@@ -1,5 +1,6 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { LogLocator } from '../../src/cluster/log-locator.js';
 import { type Commitlog, connect, json, type PartitionedLog, text } from '../../src/index.js';
 
 let cluster: TestCluster;
@@ -37,6 +38,49 @@ test('opens by its name, with its hash and content type', async () => {
   expect(await typed.append('1', { key: 'abc' })).toMatchObject(place);
   expect(await all(typed.read())).toMatchObject([place]);
   await expect(typed.append('tea', { key: 'abc' })).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
+});
+
+/** A new client of a log with 12 partitions, and the lookups that it has made. */
+async function newWriterOf(name: string) {
+  const writer = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: '2min' });
+  onTestFinished(() => writer.close());
+  const log = await writer.partitioned(name);
+  const keyOf = (at: number) =>
+    Array.from({ length: 1000 }, (_, key) => `${key}`).find((key) => log.partitionOf(key) === log.partitions[at]);
+  const lookups: { log: string; servers: readonly string[]; isForAppend: boolean }[] = [];
+  const { locate } = LogLocator.prototype;
+  const spy = vi.spyOn(LogLocator.prototype, 'locate').mockImplementation(function (this: LogLocator, wanted, term) {
+    if (term === undefined && wanted().log.startsWith(`${name}/`)) lookups.push(wanted());
+    return locate.call(this, wanted, term);
+  });
+  onTestFinished(() => spy.mockRestore());
+  return { writer, lookups, appendTo: (at: number) => log.append('tea', { key: keyOf(at) }) };
+}
+
+test('locates only the first partition that it needs alone, and all others with the second', async () => {
+  const filled = await client.partitioned('located', 12);
+  await Promise.all(filled.partitions.map((partition) => partition.append('first')));
+  const { lookups, appendTo } = await newWriterOf('located');
+  await appendTo(7);
+  expect(lookups.map(({ log }) => log)).toEqual(['located/7']);
+  await appendTo(3);
+  expect(new Set(lookups.map(({ log }) => log)).size).toBe(12);
+  for (let at = 0; at < 12; at += 1) expect(await appendTo(at)).toMatchObject({ partition: at });
+  expect(lookups).toHaveLength(12);
+});
+
+test('has an empty partition placed only by its own first append', async () => {
+  await client.partitioned('unplaced', 12);
+  const { writer, lookups, appendTo } = await newWriterOf('unplaced');
+  await appendTo(0);
+  await appendTo(1);
+  await vi.waitFor(() => expect(writer.log('unplaced/2').cluster.servers).toHaveLength(1), patience);
+  const placed = lookups.filter(({ isForAppend }) => isForAppend).map(({ log }) => log);
+  expect(new Set(placed)).toEqual(new Set(['unplaced/0', 'unplaced/1']));
+  lookups.length = 0;
+  expect(await appendTo(2)).toMatchObject({ partition: 2, offset: 0 });
+  // Without known servers, the lookup gets the time that placing takes.
+  expect(lookups[0]).toMatchObject({ log: 'unplaced/2', servers: [], isForAppend: true });
 });
 
 test('stores text keys as UTF-8, and acknowledges each record with its place', async () => {
