@@ -108,7 +108,7 @@ export class ApiChannel {
    * frames, which cost less for each message than gRPC. It ends with the gRPC connection.
    *
    * @param address `host:port`
-   * @param lane see `CallSettings.lane`
+   * @param lane internal, as `CallSettings.lane`
    * @returns whether it is open. Earlier releases, proxies and crowded servers refuse it
    */
   async connectFrames(address: string, lane?: string): Promise<boolean> {

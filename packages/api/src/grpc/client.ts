@@ -42,7 +42,11 @@ export interface CallSettings {
    * share one window. So a call that is not read holds up the others.
    */
   readonly framedTo?: string;
-  /** Any name. Each lane has a framed connection of its own, so its calls hold up no other lane. */
+  /**
+   * Any name. Each lane has a framed connection of its own, so its calls hold up no other lane.
+   *
+   * @internal
+   */
   readonly lane?: string;
 }
 
