@@ -1,4 +1,4 @@
-import { ApiError, type ApiErrorCode } from '@commitlog/api';
+import { ApiError, type ApiErrorCode, sourceNameOf } from '@commitlog/api';
 import { MissingStream } from '@commitlog/broker';
 import { StreamError, type StreamErrorCode } from '@commitlog/http';
 
@@ -46,9 +46,10 @@ export function streamErrorOf(cause: unknown): unknown {
   if (cause instanceof MissingStream) {
     if (cause.hasForks) return new StreamError('deleted', cause.message);
     // A new stream with such a name would hide the dead letters of partitions.
-    const advice = String(cause.metadata.log).endsWith('.dead')
-      ? 'a log gets a dead-letter stream with its first letter, and each partition has its own: NAME/0.dead and so on'
-      : 'create it with PUT';
+    const advice =
+      sourceNameOf(String(cause.metadata.log)) !== undefined
+        ? 'a log gets a dead-letter stream with its first letter, and each partition has its own: NAME/0.dead and so on'
+        : 'create it with PUT';
     return new StreamError('not-found', `${cause.message}: ${advice}`);
   }
   if (!(cause instanceof ApiError)) return cause;

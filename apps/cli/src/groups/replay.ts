@@ -1,3 +1,4 @@
+import { lettersNameOf } from '@commitlog/api';
 import type { Groups, ReplayOptions, ReplayStep } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
 import { CommandError } from '../errors.js';
@@ -27,7 +28,7 @@ export async function replay(
   };
   const run = async (): Promise<void> => {
     for await (const step of groups.replay(group, { ...options, onWaiting })) {
-      const { log, deadLetterLog = `${log}.dead`, replayed, waiting, skipped, toSource, warnings } = step;
+      const { log, deadLetterLog = lettersNameOf(log), replayed, waiting, skipped, toSource, warnings } = step;
       isWaiting = false;
       if (replayed > 0 || done.has(log))
         done.set(log, { ...step, replayed: (done.get(log)?.replayed ?? 0) + replayed });

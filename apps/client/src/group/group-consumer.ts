@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
 import type { groupsV1 } from '@commitlog/api/client';
-import { progressFormatOf } from '@commitlog/api/client';
+import { lettersNameOf, progressFormatOf } from '@commitlog/api/client';
 import type { RecordView } from '@commitlog/record';
 import { TaskLimit } from '@commitlog/runtime';
 import { shellWord } from '@commitlog/runtime/internal';
@@ -371,7 +371,7 @@ export class GroupConsumer<T> implements Consumer<T> {
   }
 
   #skipped({ log, replay }: groupsV1.AssignedLog, count: number): void {
-    this.#events.skipped(replay === undefined ? log : (replay.lettersLog ?? `${log}.dead`), count);
+    this.#events.skipped(replay === undefined ? log : (replay.lettersLog ?? lettersNameOf(log)), count);
   }
 
   #workerFor(assigned: groupsV1.AssignedLog, partners: Partners, { attempts, processorOf, inherits }: Use): LogWorker {

@@ -1,3 +1,5 @@
+import { sourceNameOf } from '@commitlog/api/client';
+
 /** Which logs of a consumer are paused. The last call that covers a log decides. */
 export class Pauses {
   readonly #partitionedOf: (log: string) => string | undefined;
@@ -23,7 +25,7 @@ export class Pauses {
       return;
     }
     for (const other of this.#exceptions) {
-      const mayBePart = other.startsWith(log) || other.endsWith('.dead');
+      const mayBePart = other.startsWith(log) || sourceNameOf(other) !== undefined;
       if (other === log || (mayBePart && this.#partitionedOf(other) === log)) this.#exceptions.delete(other);
     }
     if (this.has(log) !== isPaused) this.#exceptions.add(log);

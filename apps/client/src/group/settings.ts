@@ -1,5 +1,12 @@
 import { inspect } from 'node:util';
-import { type groupsV1, isLogName, isNativeGroupName, lanesMax, logNameProblem } from '@commitlog/api/client';
+import {
+  type groupsV1,
+  isLogName,
+  isNativeGroupName,
+  lanesMax,
+  lettersNameOf,
+  logNameProblem,
+} from '@commitlog/api/client';
 import { invalid } from '../failures.js';
 import { type Codec, requireCodec } from '../public/codec.js';
 import type {
@@ -197,7 +204,7 @@ export function canRead(log: string, reads: Reads): boolean {
 export function partitionedOf(log: string, reads: Reads): string | undefined {
   const [, name, lettersEnd] = /^(.+)\/\d+((?:\.[^/]+)?\.dead)?$/.exec(log) ?? [];
   if (name === undefined || matches(log, reads)) return undefined;
-  const names = lettersEnd === undefined ? [name] : [`${name}.dead`, name];
+  const names = lettersEnd === undefined ? [name] : [lettersNameOf(name), name];
   return names.find((each) => reads.logs.includes(each));
 }
 

@@ -1,4 +1,4 @@
-import { isClassicLogName, isLogName } from '@commitlog/api';
+import { isClassicLogName, isLogName, lettersNameOf } from '@commitlog/api';
 import type { Condition, Operation } from '@commitlog/kv';
 import { CatalogError, notFound } from '../records/catalog-error.js';
 import {
@@ -186,12 +186,12 @@ export function namesFor({ id, name }: CatalogLog): string[] {
   // Older nodes and clients that can name the source must be able to name its dead letters.
   const fits = isClassicLogName(name) ? isClassicLogName : isLogName;
   const others = Array.from({ length: namesMax - 1 }, (_, at) => {
-    const end = `.${id.slice(0, 8)}${at === 0 ? '' : `-${at + 1}`}.dead`;
+    const end = lettersNameOf(`.${id.slice(0, 8)}${at === 0 ? '' : `-${at + 1}`}`);
     let start = name;
     while (start.length > 1 && !fits(`${start}${end}`)) start = start.slice(0, -1);
     return `${start}${end}`;
   });
-  return [`${name}.dead`, ...others].filter(fits);
+  return [lettersNameOf(name), ...others].filter(fits);
 }
 
 /** Takes names from the list until `use` returns a result. */

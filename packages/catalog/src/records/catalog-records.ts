@@ -1,4 +1,4 @@
-import { isLogName, partitionHashes } from '@commitlog/api';
+import { isLogName, lettersNameOf, partitionHashes } from '@commitlog/api';
 import type { SystemStore } from '@commitlog/cluster';
 import type { KeyValue, Operation, ReadOptions, Transaction } from '@commitlog/kv';
 import { type MemberId, memberId } from '@commitlog/raft';
@@ -267,7 +267,7 @@ export async function findStored(
 export async function readDeadLetterLogs(store: SystemStore, source: CatalogLog): Promise<readonly StoredEntry[]> {
   const ids = new Set(source.deadLetterLogs);
   // Earlier releases have linked them only by this name.
-  const named = await findStored(store, `${source.name}.dead`, { isCurrent: false });
+  const named = await findStored(store, lettersNameOf(source.name), { isCurrent: false });
   if (named?.log.deadLettersOf === source.id) ids.add(named.log.id);
   const found = await Promise.all([...ids].map((id) => readEntry(store, id, { isCurrent: false })));
   return found.flatMap((entry) => (entry === undefined || entry.log.state === 'purged' ? [] : [entry]));

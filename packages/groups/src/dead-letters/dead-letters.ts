@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import { ApiError, type groupsV1, type Principal, requireOffset } from '@commitlog/api';
+import { ApiError, type groupsV1, lettersNameOf, type Principal, requireOffset } from '@commitlog/api';
 import type { Broker, Caller, Session } from '@commitlog/broker';
 import { toApiError, withCatalog } from '@commitlog/broker/internal';
 import type { Catalog } from '@commitlog/catalog';
@@ -214,7 +214,8 @@ export class DeadLetters {
         const source = key.kind === 'cursor' ? ledLog(key.log) : undefined;
         if (key.kind !== 'cursor' || source === undefined) continue;
         // This saves decoding most logs. Earlier releases have linked dead letters only by name.
-        if (source.isUnlinked && (await store.get(keys.name(`${source.name}.dead`), ownCopy)) === undefined) continue;
+        if (source.isUnlinked && (await store.get(keys.name(lettersNameOf(source.name)), ownCopy)) === undefined)
+          continue;
         const logs = bySource.get(key.log) ?? (await catalog.findDeadLetters(key.log));
         bySource.set(key.log, logs);
         if (logs.length === 0) continue;
