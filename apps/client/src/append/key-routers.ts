@@ -76,13 +76,16 @@ export class KeyRouters {
 
   /** A program that needs a second partition will need more, so they share one lookup. */
   #newRouter(name: string, partitioning: Partitioning): KeyRouter {
-    let isFirst = true;
+    const seen = new Set<number>();
     return new KeyRouter(partitioning, (partition, now) => {
       const sender = this.#partitions.senderOf(partitionName(name, partition), now);
-      const aheadCount = isFirst ? 0 : Math.min(locatedAheadMax, now.count - 1);
-      for (let ahead = 1; ahead <= aheadCount; ahead += 1)
-        this.#partitions.locate(partitionName(name, (partition + ahead) % now.count));
-      isFirst = false;
+      const aheadCount = seen.size === 0 || seen.has(partition) ? 0 : locatedAheadMax;
+      seen.add(partition);
+      for (let ahead = 1; ahead <= aheadCount; ahead += 1) {
+        const next = (partition + ahead) % now.count;
+        if (!seen.has(next)) this.#partitions.locate(partitionName(name, next));
+        seen.add(next);
+      }
       return sender;
     });
   }

@@ -245,9 +245,13 @@ export class LogScope {
     return this;
   }
 
-  /** Asks for the log's servers in the background, unless an earlier lookup was answered. */
+  /** Asks for the log's servers in the background, unless they are known. */
   locate(): void {
-    if (!this.#isClosed && this.cluster.servers.length === 0) void this.directory.refresh();
+    // The senders of this turn ask for themselves, and only a limited number of them at a time.
+    this.components.defer(() => {
+      const hasSenders = this.#state.isAwake && this.#state.senders.size > 0;
+      if (!this.#isClosed && !hasSenders && this.cluster.servers.length === 0) void this.directory.refresh();
+    });
   }
 
   /** See {@link Sender.doubtProducer}. Does not wake the scope. */

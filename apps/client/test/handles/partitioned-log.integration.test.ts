@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { LogLocator } from '../../src/cluster/log-locator.js';
@@ -40,8 +41,8 @@ test('opens by its name, with its hash and content type', async () => {
   await expect(typed.append('tea', { key: 'abc' })).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
 });
 
-/** A new client of a log with 12 partitions, and the lookups that it has made. */
-async function newWriterOf(name: string) {
+/** A new client of a log, and the lookups that it has begun. Each waits for `released`. */
+async function newWriterOf(name: string, released?: Promise<unknown>) {
   const writer = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: '2min' });
   onTestFinished(() => writer.close());
   const log = await writer.partitioned(name);
@@ -49,12 +50,17 @@ async function newWriterOf(name: string) {
     Array.from({ length: 1000 }, (_, key) => `${key}`).find((key) => log.partitionOf(key) === log.partitions[at]);
   const lookups: { log: string; servers: readonly string[]; isForAppend: boolean }[] = [];
   const { locate } = LogLocator.prototype;
-  const spy = vi.spyOn(LogLocator.prototype, 'locate').mockImplementation(function (this: LogLocator, wanted, term) {
+  const spy = vi.spyOn(LogLocator.prototype, 'locate').mockImplementation(async function (
+    this: LogLocator,
+    wanted,
+    term,
+  ) {
     if (term === undefined && wanted().log.startsWith(`${name}/`)) lookups.push(wanted());
-    return locate.call(this, wanted, term);
+    await released;
+    return await locate.call(this, wanted, term);
   });
   onTestFinished(() => spy.mockRestore());
-  return { writer, lookups, appendTo: (at: number) => log.append('tea', { key: keyOf(at) }) };
+  return { writer, log, lookups, appendTo: (at: number) => log.append('tea', { key: keyOf(at) }) };
 }
 
 test('locates only the first partition that it needs alone, and all others with the second', async () => {
@@ -81,6 +87,18 @@ test('has an empty partition placed only by its own first append', async () => {
   expect(await appendTo(2)).toMatchObject({ partition: 2, offset: 0 });
   // Without known servers, the lookup gets the time that placing takes.
   expect(lookups[0]).toMatchObject({ log: 'unplaced/2', servers: [], isForAppend: true });
+});
+
+test('has a limited number of partitions placed at a time, also in a burst', async () => {
+  await client.partitioned('burst', 140);
+  const release = new AbortController();
+  const { log, lookups } = await newWriterOf('burst', once(release.signal, 'abort'));
+  const appended = log.appendBatch(Array.from({ length: 3000 }, (_, key) => ({ key: `${key}`, value: 'tea' })));
+  await vi.waitFor(() => expect(lookups.length).toBeGreaterThanOrEqual(128), patience);
+  const begun = lookups.length;
+  release.abort();
+  expect(new Set((await appended).map(({ partition }) => partition)).size).toBe(140);
+  expect(begun).toBe(128);
 });
 
 test('stores text keys as UTF-8, and acknowledges each record with its place', async () => {
