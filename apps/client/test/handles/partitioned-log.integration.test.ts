@@ -49,7 +49,7 @@ async function newWriterOf(name: string, released?: Promise<unknown>) {
   const keyOf = (at: number) =>
     Array.from({ length: 1000 }, (_, key) => `${key}`).find((key) => log.partitionOf(key) === log.partitions[at]);
   const lookups: { log: string; servers: readonly string[]; isForAppend: boolean }[] = [];
-  const { locate } = LogLocator.prototype;
+  const locate = Reflect.get(LogLocator.prototype, 'locate');
   const spy = vi.spyOn(LogLocator.prototype, 'locate').mockImplementation(async function (
     this: LogLocator,
     wanted,
