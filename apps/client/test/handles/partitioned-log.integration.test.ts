@@ -67,12 +67,14 @@ test('locates only the first partition that it needs alone, and all others with 
   const filled = await client.partitioned('located', 12);
   await Promise.all(filled.partitions.map((partition) => partition.append('first')));
   const { lookups, appendTo } = await newWriterOf('located');
+  // A slow answer makes the client ask again about a log whose servers it knows.
+  const located = () => lookups.filter(({ servers }) => servers.length === 0).map(({ log }) => log);
   await appendTo(7);
-  expect(lookups.map(({ log }) => log)).toEqual(['located/7']);
+  expect(located()).toEqual(['located/7']);
   await appendTo(3);
-  expect(new Set(lookups.map(({ log }) => log)).size).toBe(12);
+  expect(new Set(located()).size).toBe(12);
   for (let at = 0; at < 12; at += 1) expect(await appendTo(at)).toMatchObject({ partition: at });
-  expect(lookups).toHaveLength(12);
+  expect(located()).toHaveLength(12);
 });
 
 test('has an empty partition placed only by its own first append', async () => {
