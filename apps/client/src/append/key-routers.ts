@@ -74,7 +74,7 @@ export class KeyRouters {
     return all.filter(({ isIdle }) => !isIdle).map((router) => router.idle());
   }
 
-  /** A program that needs a second partition will need more, so they share one lookup. */
+  /** From its second partition on, the router locates the following ones in a shared lookup. */
   #newRouter(name: string, partitioning: Partitioning): KeyRouter {
     const seen = new Set<number>();
     return new KeyRouter(partitioning, (partition, now) => {

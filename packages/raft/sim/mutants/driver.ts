@@ -291,7 +291,7 @@ export const driver: readonly Mutant[] = [
         find: 'if (this.#placed.length === 0 || !this.#core.isRemoved) return;',
         replace: 'if (this.#placed.length >= 0) return;',
       },
-      // Each of the two rules hides the lack of the other.
+      // Otherwise the leader refuses the proposals that would wait.
       {
         file: 'core/propose.ts',
         find: "if (!isVoter(raft.configuration, raft.self)) return 'transferring';",
