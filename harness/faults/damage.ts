@@ -17,8 +17,17 @@ export interface Damage {
 
 export const logOf = (dataDir: string): string => join(dataDir, 'logs', 'default', 'log');
 
-export async function hasJournal(dataDir: string): Promise<boolean> {
-  return (await readFile(join(dataDir, 'IDENTITY'), 'utf8')).includes('"hasJournal":true');
+/**
+ * How often a text is in a node's journal. `hasJournal` in `IDENTITY` would say too little, because
+ * a node stores it before the first round, and syncs its segments until then.
+ *
+ * @throws Error if the node has no journal
+ */
+export async function countInJournal(dataDir: string, text: string): Promise<number> {
+  const bytes = await readFile(join(dataDir, 'JOURNAL'));
+  let count = 0;
+  for (let at = bytes.indexOf(text); at >= 0; at = bytes.indexOf(text, at + 1)) count += 1;
+  return count;
 }
 
 /**

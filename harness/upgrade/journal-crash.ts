@@ -6,7 +6,7 @@ import { inspectLog, readJournal, readLog } from '@commitlog/log';
 import { nodeFiles as files } from '@commitlog/runtime/node';
 import type { ProcessCluster } from '../cluster/process-cluster.js';
 import { until } from '../cluster/waiting.js';
-import { hasJournal } from '../faults/damage.js';
+import { countInJournal } from '../faults/damage.js';
 import { connectRelease, currentRelease, valuesOf } from './release.js';
 import { startAllWith } from './replacement.js';
 
@@ -27,7 +27,7 @@ export async function crashAndReplace(cluster: ProcessCluster, from: string, to:
     await Promise.all(cluster.nodes.map((node) => cluster.signal(node, 'SIGKILL')));
     const last = Buffer.from(values.at(-1)!);
     const cuts = await Promise.all(cluster.nodes.map(({ name }) => cutSegments(cluster.dataDir(name), last)));
-    // A kill just after the segments were synced proves nothing, so it is repeated.
+    // A kill just after a journal has retired these records proves nothing, so it is repeated.
     const isJournalNeeded = cuts.flat().length > 0 && cuts.flat().every(Boolean);
     await startAllWith(cluster, isJournalNeeded ? to : from);
     await using client = await connectRelease(currentRelease, cluster);
@@ -40,24 +40,20 @@ export async function crashAndReplace(cluster: ProcessCluster, from: string, to:
   throw new Error(`expected the last records in the journals, but they were not there in ${attemptsMax} crashes`);
 }
 
-/** Appends the same values to new logs. The last one is appended while all nodes have a journal. */
+/** Appends the same values to new logs. The journal of each node has the last one of each log. */
 async function appendUntilJournaled(cluster: ProcessCluster): Promise<{ names: string[]; values: string[] }> {
   await using client = await connectRelease(currentRelease, cluster);
   const names = await createLogs(client);
   const values: string[] = [];
-  const append = async (): Promise<void> => {
+  const appendToJournals = async (): Promise<boolean> => {
     // No other log has this value, not even a deleted one.
     const value = `<${names[0]} ${values.length}>`;
     await Promise.all(names.map((name) => client.log(name).append(Buffer.from(value))));
     values.push(value);
+    const counts = await Promise.all(cluster.nodes.map(({ name }) => countInJournal(cluster.dataDir(name), value)));
+    return counts.every((count) => count >= logCount);
   };
-  const dataDirs = cluster.nodes.map(({ name }) => cluster.dataDir(name));
-  const areJournaled = async (): Promise<boolean> => {
-    await append();
-    return (await Promise.all(dataDirs.map(hasJournal))).every(Boolean);
-  };
-  await until('all nodes use their journals', areJournaled, { pauseMs: 0 });
-  await append();
+  await until('all journals have the last records', appendToJournals, { pauseMs: 0 });
   return { names, values };
 }
 

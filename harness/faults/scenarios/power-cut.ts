@@ -5,7 +5,7 @@ import { directBlockBytes } from '@commitlog/runtime';
 import { nodeFiles as files } from '@commitlog/runtime/node';
 import type { NodeProcess } from '../../cluster/process-cluster.js';
 import { until } from '../../cluster/waiting.js';
-import { hasJournal, logOf } from '../damage.js';
+import { countInJournal, logOf } from '../damage.js';
 import type { Scenario, Stage } from '../stage.js';
 
 /** Jepsen on NATS 2.12.1: acknowledged records must be on the disks, not only in the page cache. */
@@ -54,7 +54,7 @@ export const journalPowerCut: Scenario = {
     for (let cuts = 0; !isNeeded; cuts += 1) {
       if (cuts === 3) throw new Error('three power cuts have taken no batch from a segment');
       await until('all nodes use their journals', async () =>
-        (await Promise.all(dataDirs.map(hasJournal))).every(Boolean),
+        (await Promise.all(dataDirs.map(hasRound))).every(Boolean),
       );
       await manyLogs!.acknowledgeAll();
       await cutPowerOf(stage, cluster.nodes, async () => {
@@ -64,6 +64,11 @@ export const journalPowerCut: Scenario = {
     await manyLogs!.acknowledgeAll();
   },
 };
+
+/** Whether a node's journal has a block with the magic of a round. */
+async function hasRound(dataDir: string): Promise<boolean> {
+  return (await countInJournal(dataDir, 'JRN1')) > 0;
+}
 
 /** Whether any segment lacks batches that the journal of a stopped node has. */
 async function needsJournal(dataDir: string): Promise<boolean> {
