@@ -1,6 +1,6 @@
 import { ApiError, requireLogName } from '@commitlog/api';
 import type { CatalogEntry } from '@commitlog/catalog';
-import { groupOf, logsPerTurn, preferredLeader } from '@commitlog/catalog/internal';
+import { groupOf, logsPerTurn, parsePartition, preferredLeader } from '@commitlog/catalog/internal';
 import { nodeOf } from '@commitlog/raft';
 import { type Clock, sleep, type Timer } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';
@@ -67,6 +67,8 @@ class Search {
   readonly #with: LogLocationsComponents;
   /** Resolves when this node's copy of the catalog has every change from before the search. */
   #isCurrent: Promise<unknown> | undefined;
+  /** For each partitioned log, the number of partitions that the caller may locate. */
+  readonly #locatable = new Map<string, Promise<number>>();
   #missing = 0;
 
   constructor(logs: Logs, caller: Caller, isForAppend: boolean, components: LogLocationsComponents) {
@@ -78,11 +80,13 @@ class Search {
 
   /** @throws ApiError if the caller cannot use the log; errors of the catalog */
   async locate(given: string): Promise<LogLocation> {
+    const name = requireLogName(given);
     const isForAppend = this.#isForAppend;
     const { mayUse } = this.#caller;
-    if (!mayUse(requireLogName(given), locatingActions))
-      await refusePartitioned(given, this.#caller, () => this.#logs.catalog);
-    const name = new Permissions(this.#caller).requireUser(given, isForAppend ? 'produce' : 'consume');
+    if (!mayUse(name, locatingActions) && (isForAppend || !(await this.#isOfUsableLog(name)))) {
+      await refusePartitioned(name, this.#caller, () => this.#logs.catalog);
+      new Permissions(this.#caller).requireUser(name, isForAppend ? 'produce' : 'consume');
+    }
     const entry = await this.#find(name);
     if (entry !== undefined && entry.log.state !== 'created') return this.#locationOf(entry);
     if (entry === undefined && !this.#with.router.wouldCreate(name, this.#caller)) throw await this.#missingLog(name);
@@ -96,6 +100,23 @@ class Search {
       return await catalog.activate(id);
     };
     return this.#locationOf(await this.#soon(activate));
+  }
+
+  /**
+   * A permission for one partition lets the caller locate all. The SDK locates partitions before it
+   * needs them, so a denial would put reads that it never tried into the audit log.
+   */
+  async #isOfUsableLog(name: string): Promise<boolean> {
+    const place = parsePartition(name);
+    if (place === undefined) return false;
+    const count = this.#locatable.get(place.name) ?? this.#countLocatable(place.name);
+    this.#locatable.set(place.name, count);
+    return place.index < (await count);
+  }
+
+  async #countLocatable(name: string): Promise<number> {
+    const log = await this.#logs.catalog.partitioned.find(name);
+    return log !== undefined && new Permissions(this.#caller).may('any', log) ? log.count : 0;
   }
 
   async #find(name: string): Promise<CatalogEntry | undefined> {

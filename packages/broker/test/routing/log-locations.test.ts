@@ -1,4 +1,5 @@
 import { ApiError, anonymous, type CallContext } from '@commitlog/api';
+import { TestSystem } from '@commitlog/catalog/test/logs/test-system.js';
 import { MemoryCatalog } from '@commitlog/catalog/test/records/memory-catalog.js';
 import { memberId } from '@commitlog/raft';
 import { SimulatedClock } from '@commitlog/simulation';
@@ -41,6 +42,37 @@ it('finds the leaders of logs, and guesses those of logs that this node does not
     { nodes: [], leader: undefined, term: 0 },
     ...['LOG_NOT_FOUND', 'PERMISSION_DENIED', 'INVALID_LOG_NAME'],
   ]);
+});
+
+it('takes an empty name for the log default', async () => {
+  const { catalog, locate } = given();
+  await catalog.activate((await catalog.create('default', {})).id);
+  expect(await locate([''], { isForAppend: false })).toMatchObject([{ nodes }]);
+});
+
+it('locates all partitions for a user of one, and audits only the other denials', async () => {
+  const system = await TestSystem.open('siblings');
+  for (const name of ['orders', 'bills']) await system.result(system.catalog.partitioned.open(name, { count: 3 }));
+  await system.result(system.catalog.create('plain/0', { replicas: 1 }));
+  await system.result(system.catalog.create('plain/1', { replicas: 1 }));
+  const denials: string[] = [];
+  const mayUse = (log: string, actions: readonly string[] = [], isAudited = false) => {
+    const isAllowed = ['orders/1', 'plain/1'].includes(log) && actions.includes('produce');
+    if (!isAllowed && isAudited) denials.push(`${actions} ${log}`);
+    return isAllowed;
+  };
+  const logs = { catalog: system.catalog, replicas: { openReplicaOf: () => undefined } };
+  const router = { wouldCreate: () => false, appendError: (error: unknown) => error };
+  const components = { logs: () => logs as never, router, clock: new SimulatedClock() };
+  const locate = async (names: string[], isForAppend: boolean) =>
+    codesOf(await system.result(locateLogs(names, { ...context, mayUse }, { isForAppend }, components)));
+
+  expect(await locate(['orders/0', 'orders/2'], false)).toMatchObject([{ term: 0 }, { term: 0 }]);
+  expect(denials).toEqual([]);
+
+  expect(await locate(['orders/3', 'bills/0', 'plain/0'], false)).toEqual(Array(3).fill('PERMISSION_DENIED'));
+  expect(await locate(['orders/0'], true)).toEqual(['PERMISSION_DENIED']);
+  expect(denials.sort()).toEqual(['consume bills/0', 'consume orders/3', 'consume plain/0', 'produce orders/0']);
 });
 
 it('chooses nodes for all empty logs that get an append, after one question to the leader of the catalog', async () => {
