@@ -20,7 +20,7 @@ const restoreText = 'its restore from a backup is not finished';
 /**
  * The error for a log that does not exist. It names similar logs that the caller may use, and the
  * command that creates the log. For the name of a partitioned log, it names the partitions instead.
- * For a deleted partition, it names the command that restores it.
+ * For a deleted log, it names the command that restores it.
  *
  * @param catalog absent if the cluster has only `default`
  */
@@ -54,8 +54,8 @@ export async function missingLog(
     .filter((other) => mayUse(other, anyAction))
     .slice(0, namedMax);
   if (similar.includes(name)) return notFound(`there was no log "${name}" when the call began: try again`);
-  if (catalog !== undefined && mayUse(name, anyAction) && (await isDeletedPartition(name, catalog))) {
-    // A new log would lack the records and settings of the partition, and prevent its undeletion.
+  if (catalog !== undefined && mayUse(name, anyAction) && (await canBeUndeleted(name, catalog))) {
+    // A new log would lack its records and settings, and take its name.
     return notFound(`there is no log "${name}": ${undeletionText(name)}`);
   }
   const command = `create it with \`commitlog log create ${name}\``;
@@ -88,7 +88,7 @@ export async function reservedName(
     if (place.index >= parent.count) return undefined;
     hint = parent.restore === undefined ? undeletionText(parent.name) : restoreText;
   } else if (place.index < parent.count) {
-    hint = (await isDeletedPartition(name, catalog))
+    hint = (await canBeUndeleted(name, catalog))
       ? undeletionText(name)
       : `this partition of "${parent.name}" is gone. Replace it with \`commitlog log create ${name}\``;
   }
@@ -132,6 +132,7 @@ export async function missingPartitioned(
   if (mayUse(name, anyAction) && (await catalog.find(name))) hint = 'the log with this name has no partitions';
   else if (await mayBePartitioned(name, mayUse, catalog))
     hint = `if "${partitionName(name, 0)}" is its first partition, ${adoptionText(name)}`;
+  else if (mayUse(name, anyAction) && (await canBeUndeleted(name, catalog))) hint = undeletionText(name);
   return new ApiError('LOG_NOT_FOUND', `there is no partitioned log "${name}": ${hint}`, { metadata: { log: name } });
 }
 
@@ -171,13 +172,14 @@ function undeletionText(name: string): string {
   return `it was deleted. Restore it with \`commitlog log undelete ${name}\``;
 }
 
-/** Whether the name is like that of a partition, and a log with it can be undeleted. */
-async function isDeletedPartition(name: string, catalog: Pick<Catalog, 'list'>): Promise<boolean> {
-  if (!/\/\d+$/.test(name)) return false;
+async function canBeUndeleted(name: string, catalog: Pick<Catalog, 'list' | 'partitioned'>): Promise<boolean> {
+  const whole = await catalog.partitioned.find(name, { hasDeleted: true });
+  if (whole?.deletedMs !== undefined) return whole.restore === undefined;
   const [log] = (await catalog.list({ prefix: name, isDeleted: true, limit: 1 })).logs;
   return (
     log?.name === name &&
     !log.partition?.isDeletedWithAll &&
+    !log.isDeletedWithSource &&
     log.stream?.fork === undefined &&
     log.stream?.expiresAtMs === undefined
   );

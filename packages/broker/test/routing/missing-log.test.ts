@@ -1,6 +1,6 @@
 import { TestSystem } from '@commitlog/catalog/test/logs/test-system.js';
 import { expect, test } from 'vitest';
-import { missingLog } from '../../src/routing/missing-log.js';
+import { missingLog, missingPartitioned } from '../../src/routing/missing-log.js';
 
 test('does not suggest the missing name itself if that log was created meanwhile', async () => {
   const system = await TestSystem.open('missing');
@@ -33,6 +33,32 @@ test('advises to undelete a deleted partition, if the caller may know of it', as
   );
   expect(await messageOf('orders/10', false)).toBe('there is no log "orders/10"');
   expect(await messageOf('orders/11', true)).not.toContain('undelete');
+});
+
+test('advises to undelete a deleted log, and to create it only after a purge', async () => {
+  const system = await TestSystem.open('deleted');
+  const { catalog } = system;
+  const bills = await system.result(catalog.create('bills', { replicas: 1 }));
+  await system.result(catalog.openDeadLetters(bills.id));
+  await system.result(catalog.delete('bills'));
+  await system.result(catalog.partitioned.open('orders', { count: 2 }));
+  const orders = await system.result(catalog.partitioned.find('orders'));
+  await system.result(catalog.partitioned.delete(orders!.id));
+  const messageOf = async (missing: typeof missingPartitioned, name: string, isAllowed = true): Promise<string> =>
+    (await system.result(missing(name, { mayUse: () => isAllowed, timesForwarded: 0 } as never, catalog))).message;
+
+  for (const missing of [missingLog, missingPartitioned]) {
+    for (const name of ['bills', 'orders']) {
+      expect(await messageOf(missing, name)).toContain(
+        `it was deleted. Restore it with \`commitlog log undelete ${name}\``,
+      );
+      expect(await messageOf(missing, name, false)).not.toContain('deleted');
+    }
+  }
+  // These come back with their source.
+  expect(await messageOf(missingLog, 'bills.dead')).not.toContain('undelete');
+  await system.result(catalog.purge(bills));
+  expect(await messageOf(missingLog, 'bills')).toContain('commitlog log create bills');
 });
 
 test('does not advise creating a log that would hide the dead letters of partitions', async () => {
