@@ -1,6 +1,6 @@
 import { ApiError, defaultLog, lettersNameOf, partitionName, sourceNameOf } from '@commitlog/api';
 import type { Catalog, PartitionedLog } from '@commitlog/catalog';
-import { parsePartition, partitionsText } from '@commitlog/catalog/internal';
+import { isForksOnly, parsePartition, partitionsText } from '@commitlog/catalog/internal';
 import type { Caller } from '../calls/call.js';
 import { anyAction, locatingActions } from '../calls/permissions.js';
 
@@ -17,6 +17,8 @@ const namedMax = 3;
 const mistakesMax = 3;
 const restoreText = 'its restore from a backup is not finished';
 
+type NameCatalog = Pick<Catalog, 'list' | 'find' | 'partitioned'>;
+
 /**
  * The error for a log that does not exist. It names similar logs that the caller may use, and the
  * command that creates the log. For the name of a partitioned log, it names the partitions instead.
@@ -27,7 +29,7 @@ const restoreText = 'its restore from a backup is not finished';
 export async function missingLog(
   name: string,
   { mayUse, timesForwarded }: Pick<Caller, 'mayUse' | 'timesForwarded'>,
-  catalog?: Pick<Catalog, 'list' | 'partitioned'>,
+  catalog?: NameCatalog,
 ): Promise<ApiError> {
   const notFound = (message: string): ApiError => new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
   // Only the first node knows which names the client may see.
@@ -73,10 +75,7 @@ export async function missingLog(
  * The error for a missing log whose name a partitioned log reserves. No append creates such a log.
  * The caller must have a permission for the name.
  */
-export async function reservedName(
-  name: string,
-  catalog: Pick<Catalog, 'list' | 'partitioned'>,
-): Promise<ApiError | undefined> {
+export async function reservedName(name: string, catalog: NameCatalog): Promise<ApiError | undefined> {
   const same = await catalog.partitioned.find(name);
   if (same !== undefined) return needsOneLog(same);
   const place = parsePartition(name);
@@ -125,14 +124,17 @@ function needsOneLog(log: PartitionedLog): ApiError {
 export async function missingPartitioned(
   name: string,
   { mayUse }: Pick<Caller, 'mayUse'>,
-  catalog: Pick<Catalog, 'list' | 'find' | 'partitioned'>,
+  catalog: NameCatalog,
 ): Promise<ApiError> {
   let hint =
     (await lettersText(name, mayUse, catalog)) ?? `create it with \`commitlog log create ${name} --partitions N\``;
   if (mayUse(name, anyAction) && (await catalog.find(name))) hint = 'the log with this name has no partitions';
   else if (await mayBePartitioned(name, mayUse, catalog))
     hint = `if "${partitionName(name, 0)}" is its first partition, ${adoptionText(name)}`;
-  else if (mayUse(name, anyAction) && (await canBeUndeleted(name, catalog))) hint = undeletionText(name);
+  else if (await mayKnowDeleted(name, mayUse, catalog)) {
+    if (await isBeingRestored(name, catalog)) hint = restoreText;
+    else if (await canBeUndeleted(name, catalog)) hint = undeletionText(name);
+  }
   return new ApiError('LOG_NOT_FOUND', `there is no partitioned log "${name}": ${hint}`, { metadata: { log: name } });
 }
 
@@ -172,10 +174,22 @@ function undeletionText(name: string): string {
   return `it was deleted. Restore it with \`commitlog log undelete ${name}\``;
 }
 
-async function canBeUndeleted(name: string, catalog: Pick<Catalog, 'list' | 'partitioned'>): Promise<boolean> {
+/** A partitioned log has the permissions of its partitions. */
+async function mayKnowDeleted(name: string, mayUse: Caller['mayUse'], catalog: NameCatalog): Promise<boolean> {
+  if (mayUse(name, anyAction)) return true;
+  if (!mayUse(partitionName(name, 0), anyAction)) return false;
+  return (await catalog.partitioned.find(name, { hasDeleted: true })) !== undefined;
+}
+
+/** Looks at only one plain log with this name, because a client may have deleted thousands. */
+async function canBeUndeleted(name: string, catalog: NameCatalog): Promise<boolean> {
   const whole = await catalog.partitioned.find(name, { hasDeleted: true });
   if (whole?.deletedMs !== undefined) return whole.restore === undefined;
-  const [log] = (await catalog.list({ prefix: name, isDeleted: true, limit: 1 })).logs;
+  const named = await catalog.find(name, { hasForksOnly: true });
+  const [log] =
+    named && isForksOnly(named.log)
+      ? [named.log]
+      : (await catalog.list({ prefix: name, isDeleted: true, limit: 1 })).logs;
   return (
     log?.name === name &&
     !log.partition?.isDeletedWithAll &&
@@ -185,7 +199,7 @@ async function canBeUndeleted(name: string, catalog: Pick<Catalog, 'list' | 'par
   );
 }
 
-async function isBeingRestored(name: string, catalog: Pick<Catalog, 'list' | 'partitioned'>): Promise<boolean> {
+async function isBeingRestored(name: string, catalog: NameCatalog): Promise<boolean> {
   if ((await catalog.partitioned.find(name, { hasDeleted: true }))?.restore !== undefined) return true;
   const { logs } = await catalog.list({ prefix: `${name} `, isDeleted: true });
   return logs.some(({ restore }) => restore !== undefined);

@@ -61,6 +61,44 @@ test('advises to undelete a deleted log, and to create it only after a purge', a
   expect(await messageOf(missingLog, 'bills')).toContain('commitlog log create bills');
 });
 
+test('advises a user of the partitions to undelete their log, but tells of no plain one', async () => {
+  const system = await TestSystem.open('users');
+  const { catalog } = system;
+  await system.result(catalog.create('bills', { replicas: 1 }));
+  await system.result(catalog.delete('bills'));
+  await system.result(catalog.partitioned.open('orders', { count: 2 }));
+  await system.result(catalog.partitioned.delete((await system.result(catalog.partitioned.find('orders')))!.id));
+  const caller = { mayUse: (log: string) => log.includes('/') };
+
+  expect((await system.result(missingPartitioned('orders', caller, catalog))).message).toContain('undelete orders');
+  expect((await system.result(missingPartitioned('bills', caller, catalog))).message).not.toContain('deleted');
+});
+
+test('advises to undelete a deleted log that a fork still reads', async () => {
+  const system = await TestSystem.open('forked');
+  const { catalog } = system;
+  const { id: source } = await system.result(catalog.create('bills', {}));
+  const fork = { source, offset: 0, asked: { offset: 0, subOffset: 0 } };
+  await system.result(catalog.openStream('copy', { contentType: 'text/plain', fork }));
+  await system.result(catalog.delete('bills'));
+
+  const { message } = await system.result(missingLog('bills', { mayUse: () => true, timesForwarded: 0 }, catalog));
+  expect(message).toContain('undelete bills');
+});
+
+test('gives no command for a log whose restore is not finished', async () => {
+  const system = await TestSystem.open('restoring');
+  const { catalog } = system;
+  const settings = { replicas: 1, retention: {} };
+  const logs = [{ settings, firstOffset: 0, endOffset: 9, lastAppendTimeMs: 0, isClosed: false }];
+  await system.result(catalog.restores.begin({ name: 'bills', source: 'one', logs }));
+  const caller = { mayUse: () => true, timesForwarded: 0 };
+
+  for (const missing of [missingLog, missingPartitioned]) {
+    expect((await system.result(missing('bills', caller, catalog))).message).toMatch(/: its restore .* not finished$/);
+  }
+});
+
 test('does not advise creating a log that would hide the dead letters of partitions', async () => {
   const system = await TestSystem.open('letters');
   await system.result(system.catalog.partitioned.open('orders', { count: 2 }));
