@@ -44,8 +44,12 @@ test('advises to undelete a deleted log, and to create it only after a purge', a
   await system.result(catalog.partitioned.open('orders', { count: 2 }));
   const orders = await system.result(catalog.partitioned.find('orders'));
   await system.result(catalog.partitioned.delete(orders!.id));
-  const messageOf = async (missing: typeof missingPartitioned, name: string, isAllowed = true): Promise<string> =>
-    (await system.result(missing(name, { mayUse: () => isAllowed, timesForwarded: 0 } as never, catalog))).message;
+  const messageOf = async (
+    missing: typeof missingLog | typeof missingPartitioned,
+    name: string,
+    isAllowed = true,
+  ): Promise<string> =>
+    (await system.result(missing(name, { mayUse: () => isAllowed, timesForwarded: 0 }, catalog))).message;
 
   for (const missing of [missingLog, missingPartitioned]) {
     for (const name of ['bills', 'orders']) {
@@ -89,7 +93,7 @@ test('advises to undelete a deleted log that a fork still reads', async () => {
 test('gives no command for a log whose restore is not finished', async () => {
   const system = await TestSystem.open('restoring');
   const { catalog } = system;
-  const settings = { replicas: 1, retention: {} };
+  const settings = { replicas: 1, retention: {} } as const;
   const logs = [{ settings, firstOffset: 0, endOffset: 9, lastAppendTimeMs: 0, isClosed: false }];
   await system.result(catalog.restores.begin({ name: 'bills', source: 'one', logs }));
   const caller = { mayUse: () => true, timesForwarded: 0 };
