@@ -19,6 +19,8 @@ test('all logs continue when one of three zones is lost', { timeout: 300_000 }, 
         .join('');
     });
   await expect.poll(zonesOfVoters, patiently).toEqual(['abc', 'abc']);
+  // A node stores its zone only after it has joined.
+  await expect.poll(() => Object.fromEntries(node.zones), patiently).toEqual(zones);
   await using client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: '2min' });
   const names = ['default', ...Array.from({ length: 12 }, (_, at) => `log-${at}`)];
   for (const name of names.slice(1)) await client.logs.create(name);

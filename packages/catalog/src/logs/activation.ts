@@ -17,7 +17,7 @@ export interface ActivationComponents {
   /** The nodes that can get replicas, in random order. */
   readonly nodes: () => Nodes;
   /** Default: all nodes are in the same zone. */
-  readonly zones?: () => Zones;
+  readonly zones?: () => Zones | Promise<Zones>;
   /** Whether new logs begin in the Raft group of a carrier. Default: false. */
   readonly isSharing?: () => boolean;
 }
@@ -53,7 +53,7 @@ export class Activation {
     const isShared = isSharing?.() === true && canShare(log);
     const carrier = isShared ? await this.#usableCarrier(carrierKindOf(log), first) : undefined;
     if (carrier === undefined) {
-      return founding(log, { random, nodes: beginningWith(dealt, nodes()), zones: zones?.(), first });
+      return founding(log, { zones: await zones?.(), random, nodes: beginningWith(dealt, nodes()), first });
     }
     const active: CatalogLog = { ...log, state: 'active', carrier: carrier.log.id };
     return {
@@ -102,7 +102,7 @@ export class Activation {
       const carrier = newCarrier(slot, { clock, random });
       const inTurn = [...names.slice(place), ...names.slice(0, place)];
       const nodes: Nodes = new Map(inTurn.map((node) => [node, known.get(node)!]));
-      const { entry, operations } = founding(carrier, { random, nodes, zones: zones?.(), first: names[place] });
+      const { entry, operations } = founding(carrier, { random, nodes, zones: await zones?.(), first: names[place] });
       return { result: entry, transaction: { if: [{ key: keys.log(id), modRevision: 0 }], do: operations } };
     });
   }

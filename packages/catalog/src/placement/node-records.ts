@@ -40,6 +40,17 @@ export class NodeRecords {
     this.#zones = new Map(records.flatMap(([node, { zone }]) => (zone === undefined ? [] : [[node, zone]])));
   }
 
+  /**
+   * The zones in this node's copy of the store now. A new group needs these: with those of the last
+   * refresh, it could begin with its majority in one zone.
+   *
+   * @internal
+   */
+  async readZones(): Promise<Zones> {
+    await this.refresh();
+    return this.#zones;
+  }
+
   /** Reads the newest state of the store. */
   async isDraining(node: string, signal: AbortSignal): Promise<boolean> {
     const found = await this.#store.get(`${prefix}${node}`, { signal });

@@ -319,6 +319,7 @@ export class NodeLogs {
     const { log, system, features, isUp, isFull } = this.#with;
     return new SystemCatalog({
       ...this.#commonComponents(),
+      zones: () => this.nodeRecords.readZones(),
       count: this.#count,
       newLogRetention,
       defaultEntry: () => entryOfDefault(log, defaultRetention),
@@ -352,6 +353,7 @@ export class NodeLogs {
       { everyMs: placeEveryMs, keepDeletedMs: dayMs, balanceAfterMs },
       {
         ...{ ...this.#commonComponents(), catalog: this.#catalog, uses: system.uses, logger },
+        zones: () => this.nodeRecords.zones,
         clusterVoters: () => ({ system: votingNodesIn(system.opened), default: votingNodesIn(log) }),
         isFull: () => system.opened?.member.status.isStorageRefusing === true,
         goneAmong: (absent) => this.#states.goneAmong(absent),
@@ -367,7 +369,6 @@ export class NodeLogs {
     return {
       ...{ store: this.#store, clock: catalogClock, latestMs, isClockTrusted, random },
       nodes: () => this.#nodes(),
-      zones: () => this.nodeRecords.zones,
       isSealing: () => features.has('seals'),
     };
   }

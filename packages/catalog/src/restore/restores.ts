@@ -17,6 +17,7 @@ import { partitionNames } from '../logs/partitions.js';
 import { unreserved } from '../logs/reserved-names.js';
 import { requireWanted } from '../partitioned/partitioned-creation.js';
 import { founding } from '../placement/founding.js';
+import type { Zones } from '../placement/placement.js';
 import { CatalogError, needsUpgrade, purgeCommand } from '../records/catalog-error.js';
 import {
   isExpired,
@@ -147,6 +148,7 @@ export class Restores implements RestoreCatalog {
       throw otherRestore(stored.log);
     }
     await count.requireRoom(...missing.map((log) => nameOf(log, wanted)));
+    const zones = await this.#with.zones?.();
     const all = stored?.log ?? this.#newPartitioned(wanted);
     const parts: Part[] = [
       {
@@ -154,7 +156,7 @@ export class Restores implements RestoreCatalog {
         operations: [{ kind: 'put', key: keys.lastRestore, value: Buffer.alloc(0) }],
       },
       ...(all === undefined ? [] : [recordChange(stored, { log: all })]),
-      ...missing.slice(0, stepPartitions).map((log) => this.#creation(this.#newLog(log, wanted, all))),
+      ...missing.slice(0, stepPartitions).map((log) => this.#creation(this.#newLog(log, wanted, all), zones)),
     ];
     return { result: undefined, transaction: transactionOf(joined(parts)) };
   }
@@ -163,6 +165,7 @@ export class Restores implements RestoreCatalog {
   async #letterStep(wanted: WantedRestore, begun: Begun): Promise<Plan<Begun | undefined>> {
     const { store, count, hasRestoredLetters } = this.#with;
     if (hasRestoredLetters?.() === false) return { result: begun };
+    const zones = await this.#with.zones?.();
     const deadLetters: CatalogLog[] = [];
     const parts: Part[] = [];
     for (const [at, { id }] of begun.logs.entries()) {
@@ -184,7 +187,7 @@ export class Restores implements RestoreCatalog {
       if (missing.length === 0) continue;
       await count.requireRoom(...missing.map(({ name }) => name));
       const link = rewriting(stored, { ...stored.log, deadLetterLogs: logs.map((log) => log.id) });
-      parts.push(link, ...missing.map((log) => this.#creation(log)));
+      parts.push(link, ...missing.map((log) => this.#creation(log, zones)));
       if (parts.length >= 2 * stepPartitions) break;
     }
     if (parts.length === 0) return { result: { ...begun, deadLetters } };
@@ -266,10 +269,10 @@ export class Restores implements RestoreCatalog {
   }
 
   /** A carrier's time cannot go back, so the log gets its own group, unless it was never used. */
-  #creation(log: CatalogLog): Part {
-    const { random, nodes, zones } = this.#with;
+  #creation(log: CatalogLog, zones: Zones | undefined): Part {
+    const { random, nodes } = this.#with;
     const isUsed = log.restore!.endOffset > 0 || log.restore!.isClosed;
-    const writes = isUsed ? founding(log, { random, nodes: nodes(), zones: zones?.() }).operations : [putLog(log)];
+    const writes = isUsed ? founding(log, { random, nodes: nodes(), zones }).operations : [putLog(log)];
     return { conditions: [], operations: [...writes, { kind: 'put', key: keys.deleted(log), value: Buffer.alloc(0) }] };
   }
 }

@@ -16,11 +16,11 @@ function memberOf(voters: readonly string[]) {
  *
  * @param voters those of that copy
  */
-function logsOf({ store, clock, random }: TestSystem, voters: readonly string[]): NodeLogs {
+function logsOf({ store, clock, random, smallBytesMax }: TestSystem, voters: readonly string[]): NodeLogs {
   const metadata = encodeClusterState({ clusterId: 'x', targetVoters: 3, removed: new Set('c'), protocol: 1 });
   const opened = { member: memberOf(['a@old', 'b@1', 'c@1']) };
   const logs = new NodeLogs(
-    { node: 'a', disk: 'old', dir: '/data/logs', graceMs: 60_000 } as NodeLogsInit,
+    { node: 'a', disk: 'old', dir: '/data/logs', graceMs: 60_000, smallBytesMax } as NodeLogsInit,
     {
       ...{ clock, random, files: new SimulatedDisk().files, features: featuresOf(() => peerProtocol.max) },
       ...{ isUp: () => true, isFull: () => false, announceDisk() {} },
@@ -55,6 +55,28 @@ it('does not count empty replicas as voters while it copies `default`', async ()
   await system.pass(3000);
   expect((await system.result(system.catalog.find('orders')))!.replicas).toHaveLength(3);
   expect(await system.result(logs.health())).toMatchObject({ underReplicated: 1 });
+});
+
+it.each(['own group', 'carrier', 'restore'])('founds a group in zones that were just stored: %s', async (kind) => {
+  const system = await TestSystem.open('new zones');
+  system.smallBytesMax = kind === 'carrier' ? 1000 : 0;
+  const zones: Record<string, string> = { a: '1', b: '1', d: '2', e: '2', f: '3', g: '3' };
+  const { catalog, nodeRecords } = logsOf(system, ['a@new', 'b@1', 'd@1', 'e@1', 'f@1', 'g@1']);
+  for (const [node, zone] of Object.entries(zones)) {
+    await system.result(nodeRecords.setZone(node, zone, new AbortController().signal));
+  }
+  const settings = { replicas: 3, retention: {} } as const;
+  const logs = [{ settings, firstOffset: 0, endOffset: 9, lastAppendTimeMs: 0, isClosed: false }];
+  const found = async (name: string) =>
+    kind === 'restore'
+      ? await catalog.findById((await catalog.restores!.begin({ name, source: 'one', logs })).id)
+      : await catalog.activate((await catalog.create(name, {})).id);
+
+  for (let at = 0; at < 10; at += 1) {
+    const { replicas, carrier } = (await system.result(found(`log-${at}`)))!;
+    expect(carrier !== undefined).toBe(kind === 'carrier');
+    expect(replicas.map(({ node }) => zones[node]).sort()).toEqual(['1', '2', '3']);
+  }
 });
 
 it('warns while one of three zones has the majority of a group', async () => {
