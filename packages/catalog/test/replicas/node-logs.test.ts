@@ -75,7 +75,7 @@ it.each(['own group', 'carrier', 'restore'])('founds a group in zones that were 
   for (let at = 0; at < 10; at += 1) {
     const { replicas, carrier } = (await system.result(found(`log-${at}`)))!;
     expect(carrier !== undefined).toBe(kind === 'carrier');
-    expect(replicas.map(({ node }) => zones[node]).sort()).toEqual(['1', '2', '3']);
+    expect(replicas.map(({ node }) => zones[node]!).sort()).toEqual(['1', '2', '3']);
   }
 });
 
