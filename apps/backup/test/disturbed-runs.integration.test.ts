@@ -105,6 +105,36 @@ it('completes a run during which a log grows and is then deleted', async () => {
   expect((await restoreLog(place, client, { name: 'orders' })).logs).toHaveLength(1);
 });
 
+it('warns of a gap if a log is trimmed just before a run reads its new records', async () => {
+  const { place, client, erase } = await started();
+  const { id } = await client.logs.create('orders');
+  const append = (value: string) => client.log('orders').append(Buffer.from(value));
+  await append('copied');
+  await backUp(place, client);
+  for (const value of ['trimmed', 'kept']) await append(value);
+
+  const open = Reflect.get(DirectoryChange.prototype, 'open');
+  const spy = vi.spyOn(DirectoryChange.prototype, 'open');
+  spy.mockImplementation(async function (this: DirectoryChange, copy) {
+    const writer = await open.call(this, copy);
+    const hasBlanksFrom = writer.hasBlanksFrom.bind(writer);
+    // The run asks this after it has checked that the log continues the copy.
+    writer.hasBlanksFrom = async (offset) => {
+      if (copy.includes(id)) await client.logs.trim('orders', { before: 2 });
+      return await hasBlanksFrom(offset);
+    };
+    return writer;
+  });
+  const onWarning = vi.fn<(message: string) => void>();
+  expect(await backUp(place, client, { onWarning })).toMatchObject({ failures: [], isIncomplete: false });
+  expect(onWarning.mock.calls[0]?.[0]).toMatch(/has a gap.*"orders", offsets 1\b/s);
+  spy.mockRestore();
+
+  await erase('orders');
+  await restoreLog(place, client, { name: 'orders' });
+  expect(`${Buffer.from((await client.log('orders').get(2)).value)}`).toBe('kept');
+});
+
 const denied = {
   read() {
     throw new CommitlogError('PERMISSION_DENIED', 'no rule');

@@ -159,10 +159,12 @@ export class BackupLog {
       }
     } catch (error) {
       // A log without a quorum returns its records before the error. A failed write is final.
-      const { archive } = error as CommitlogError;
+      const { code, start = 0, archive } = error as CommitlogError;
       const lost =
         archive?.problem === 'damaged' && new UnreadableRecords(archive.continueAt, this.isEmpty, error as Error);
       if (isLastAdded || (lost && !this.isEmpty)) await this.#writer.sync();
+      // A trim has overtaken the run. A new copy just fails, or retention could cause endless ones.
+      if (code === 'OFFSET_OUT_OF_RANGE' && before !== undefined && start > this.nextOffset) throw this.#gapTo(start);
       throw lost || error;
     }
     await this.#writer.sync();
@@ -270,7 +272,11 @@ export class BackupLog {
     if (code !== 'OFFSET_OUT_OF_RANGE') throw error;
     if (start === this.nextOffset) return undefined;
     if (start < this.nextOffset) throw this.#brokenOff('other-records', `the log of the cluster ends at offset ${end}`);
-    throw this.#brokenOff('gap', `the cluster has deleted the records up to offset ${start - 1}`);
+    throw this.#gapTo(start);
+  }
+
+  #gapTo(start: number): BrokenOff {
+    return this.#brokenOff('gap', `the cluster has deleted the records up to offset ${start - 1}`);
   }
 
   #brokenOff(reason: BrokenOff['reason'], why: string): BrokenOff {
