@@ -163,7 +163,8 @@ export class BackupLog {
       const lost =
         archive?.problem === 'damaged' && new UnreadableRecords(archive.continueAt, this.isEmpty, error as Error);
       if (isLastAdded || (lost && !this.isEmpty)) await this.#writer.sync();
-      // A trim has overtaken the run. A new copy just fails, or retention could cause endless ones.
+      // A trim has overtaken the run, so the log starts again in a new copy. If this copy is new
+      // itself, the run fails: otherwise a fast retention could make it start copies without end.
       if (code === 'OFFSET_OUT_OF_RANGE' && before !== undefined && start > this.nextOffset) throw this.#gapTo(start);
       throw lost || error;
     }
