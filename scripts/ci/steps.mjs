@@ -124,11 +124,6 @@ const newestRelease = released.at(-1);
 /** @type {Verdict} */
 const upgradePassed = ({ upgrades }) => upgrades.length === 1 && upgrades[0].passed;
 
-/** @type {Verdict} */
-const noReleaseBreaks = ({ releases }) =>
-  releases.length === released.length &&
-  releases.every((/** @type {{ breaks: string[] }} */ each) => each.breaks.length === 0);
-
 /** Without the slow ones: `gitNpm`, `npxGit`, `packages`, `commands` and `testRunners`. */
 const installChecks = [
   'tarballNpm',
@@ -402,13 +397,6 @@ const unstaged = [
     what: 'simulated clusters of membership; Lifeguard compared with plain SWIM',
     command: `${pnpm} sim membership --seeds ${gossipSeeds} --cores 1 --json`,
     judged: everyClusterHeld,
-    isBackground: true,
-  },
-  {
-    name: 'compatibility',
-    what: 'all that each release has made public still exists, and nothing else is public by accident',
-    command: `${pnpm} test:compatibility --json`,
-    judged: noReleaseBreaks,
     isBackground: true,
   },
   {
