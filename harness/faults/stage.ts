@@ -145,7 +145,7 @@ export async function followerOf(cluster: ProcessCluster): Promise<NodeProcess> 
 }
 
 /** The members of a node: more than one while a new disk replaces an old one. */
-export async function membersOf(cluster: ProcessCluster, node: string): Promise<adminV1.DecodedMember[]> {
+export async function membersOf(cluster: ProcessCluster, node: string): Promise<adminV1.Member[]> {
   const { members } = await cluster.client(await cluster.leader(), adminV1.AdminServiceDefinition).listMembers({});
   return members.filter(({ nodeId }) => nodeId === node);
 }

@@ -35,6 +35,6 @@ async function untilAnswers(cluster: ProcessCluster, node: NodeProcess): Promise
   await until(`${node.name} answers`, () => client.getServers({}).then(() => true));
 }
 
-export async function statusOf(cluster: ProcessCluster): Promise<adminV1.DecodedGetClusterStatusResponse> {
+export async function statusOf(cluster: ProcessCluster): Promise<adminV1.GetClusterStatusResponse> {
   return await cluster.client(await cluster.leader(), adminV1.AdminServiceDefinition).getClusterStatus({});
 }

@@ -3,18 +3,14 @@
  *
  *   proto.ts generate  writes src/generated
  *   proto.ts check     checks format, style, and that src/generated is up to date
- *   proto.ts accept    adds the new messages and services to first-members.json, at a release
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type FirstMembers, membersIn, withLaterMembersOptional } from './later-members.js';
 
 const home = fileURLToPath(new URL('..', import.meta.url));
-const firstMembersPath = join(home, 'first-members.json');
-const firstMembers: FirstMembers = JSON.parse(readFileSync(firstMembersPath, 'utf8'));
 const generated = 'src/generated';
 
 function buf(folder: string, ...args: readonly string[]): void {
@@ -28,9 +24,6 @@ function generate(folder: string): void {
   rmSync(join(folder, generated), { recursive: true, force: true });
   for (const template of ['buf.gen.public.yaml', 'buf.gen.peer.yaml']) buf(folder, 'generate', '--template', template);
   for (const path of unwanted) rmSync(join(folder, generated, path), { recursive: true });
-  for (const [path, source] of withLaterMembersOptional(filesIn(join(folder, generated)), firstMembers)) {
-    writeFileSync(join(folder, generated, path), source);
-  }
   const image = join(folder, generated, 'descriptors.binpb');
   buf(folder, 'build', '--as-file-descriptor-set', '--exclude-source-info', '-o', image);
   const base64 = readFileSync(image).toString('base64');
@@ -80,15 +73,9 @@ function check(): void {
   else console.log('proto: format and style are fine, and the generated code is up to date');
 }
 
-function accept(): void {
-  const members = { ...membersIn(filesIn(join(home, generated))), ...firstMembers };
-  writeFileSync(firstMembersPath, `${JSON.stringify(members, Object.keys(members).sort(), 2)}\n`);
-}
-
 const commands: Record<string, () => void> = {
   generate: () => generate(home),
   check,
-  accept,
 };
 const command = commands[process.argv[2] ?? ''];
 if (command === undefined) throw new Error(`usage: proto.ts ${Object.keys(commands).join('|')}`);

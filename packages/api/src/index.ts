@@ -78,7 +78,7 @@ export { ApiChannel, type ChannelComponents, type ChannelInit } from './grpc/cha
 export type { CallSettings, Duplex, Method, Responses, ServiceClient } from './grpc/client.js';
 export { ClientTls, type ClientTlsInit } from './grpc/client-tls.js';
 export type { Defect } from './grpc/failures.js';
-export type { CompleteHandlers, Handler, Handlers } from './grpc/handlers.js';
+export type { Handler, Handlers } from './grpc/handlers.js';
 export { type Limits, limitsDefault } from './grpc/limits.js';
 export type { CallObserver, CallOutcome, CallStart, ObservedCall } from './grpc/observer.js';
 export type { Outgoing } from './grpc/outgoing.js';
@@ -134,7 +134,6 @@ export { isRehearsalId, rehearsalId } from './rehearsal.js';
 export type { RestoreCall, RestoreCalls } from './restore-calls.js';
 export {
   type Codec,
-  type DecodedResponseOf,
   type MethodDefinition,
   pathOf,
   permissionOf,

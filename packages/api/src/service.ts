@@ -16,8 +16,6 @@ export interface MethodDefinition {
   // biome-ignore lint/suspicious/noExplicitAny: as above
   readonly responseType: Codec<any>;
   readonly responseStream: boolean;
-  /** Whether the first release of the service lacked this method. */
-  readonly isAddedLater?: boolean;
   readonly options: { readonly _unknownFields?: Readonly<Record<number, readonly Uint8Array[]>> };
 }
 
@@ -28,12 +26,10 @@ export interface ServiceDefinition {
   readonly methods: Readonly<Record<string, MethodDefinition>>;
 }
 
-/** A method's request. It may lack the fields that were added after its first release. */
+/** A method's request. */
 export type RequestOf<M extends MethodDefinition> = Parameters<M['requestType']['encode']>[0];
-/** A method's response. It may lack the fields that were added after its first release. */
+/** A method's response. */
 export type ResponseOf<M extends MethodDefinition> = Parameters<M['responseType']['encode']>[0];
-/** A method's response as a client receives it: with all fields. */
-export type DecodedResponseOf<M extends MethodDefinition> = ReturnType<M['responseType']['decode']>;
 
 /** The permission that a method requires, as declared in its `.proto` file. */
 export type Requirement =

@@ -1,7 +1,6 @@
 import {
-  type DecodedGetClusterStatusResponse,
-  GetClusterStatusResponse,
-  GetLogsHealthResponse,
+  type GetClusterStatusResponse,
+  type GetLogsHealthResponse,
   Health,
   type Member,
   Role,
@@ -20,7 +19,7 @@ export interface StatusAnswers {
 export interface SurveyedCluster {
   readonly standing: Standing;
   readonly alarms: readonly NodeAlarm[];
-  readonly answers: ReadonlyMap<string, DecodedGetClusterStatusResponse | undefined>;
+  readonly answers: ReadonlyMap<string, GetClusterStatusResponse | undefined>;
 }
 
 /**
@@ -31,29 +30,25 @@ export interface SurveyedCluster {
  * @param relay the same through another node, for nodes that this client cannot reach
  */
 export async function surveyCluster(
-  { cluster, members, logs: logsHealth }: StatusAnswers,
+  { cluster, members, logs }: StatusAnswers,
   ask: (member: Member) => Promise<GetClusterStatusResponse | undefined>,
   relay?: (node: string) => Promise<GetClusterStatusResponse | undefined>,
 ): Promise<SurveyedCluster> {
-  const logs = logsHealth && GetLogsHealthResponse.fromPartial(logsHealth);
   const running = members.filter(({ role, health }) => role !== Role.REMOVED && health === Health.ALIVE);
   // For a client outside, a node without an external address has no address.
   const addressed = running.filter(({ address }) => address !== '');
-  const given = new Map(await Promise.all(addressed.map(async (each) => [each.nodeId, await ask(each)] as const)));
+  const answers = new Map(await Promise.all(addressed.map(async (each) => [each.nodeId, await ask(each)] as const)));
   // If no node answers at its own address, this client connects in another way, such as a forwarded
   // port.
-  if ([...given.values()].every((answer) => answer === undefined)) given.clear();
-  given.set(cluster.nodeId, given.get(cluster.nodeId) ?? cluster);
+  if ([...answers.values()].every((answer) => answer === undefined)) answers.clear();
+  answers.set(cluster.nodeId, answers.get(cluster.nodeId) ?? cluster);
   if (relay !== undefined) {
-    const others = running.map(({ nodeId }) => nodeId).filter((node) => !given.has(node));
+    const others = running.map(({ nodeId }) => nodeId).filter((node) => !answers.has(node));
     for (const [node, answer] of await Promise.all(others.map(async (each) => [each, await relay(each)] as const))) {
       // A server of an earlier release answers for itself. Then only gossip counts.
-      if (answer === undefined || answer.nodeId === node) given.set(node, answer);
+      if (answer === undefined || answer.nodeId === node) answers.set(node, answer);
     }
   }
-  const answers = new Map(
-    Array.from(given, ([node, answer]) => [node, answer && GetClusterStatusResponse.fromPartial(answer)]),
-  );
   // Gossip needs seconds to notice that a node has stopped.
   const isSilent = (node: string): boolean => answers.has(node) && answers.get(node) === undefined;
   const withRole = (wanted: Role): VoterStanding[] =>
@@ -64,7 +59,7 @@ export async function surveyCluster(
         health: health === Health.ALIVE && isSilent(nodeId) ? 'suspect' : healthName(health),
       }));
   const [voters, learners] = [withRole(Role.VOTER), withRole(Role.LEARNER)];
-  const nodesWhere = (is: (answer: DecodedGetClusterStatusResponse) => boolean): string[] =>
+  const nodesWhere = (is: (answer: GetClusterStatusResponse) => boolean): string[] =>
     [...answers].flatMap(([node, answer]) => (answer !== undefined && is(answer) ? [node] : []));
   const isMember = (node: string): boolean => [...voters, ...learners].some(({ nodeId }) => nodeId === node);
   const alarms = [...answers].flatMap(([nodeId, answer]) =>

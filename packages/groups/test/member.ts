@@ -69,5 +69,5 @@ export class TestMember {
 }
 
 function heldLog(logId: string, epoch: number, cursor: number): groupsV1.HeldLog {
-  return { logId, epoch, cursor: BigInt(cursor), isReleased: false, skipped: 0n };
+  return groupsV1.HeldLog.fromPartial({ logId, epoch, cursor: BigInt(cursor) });
 }

@@ -2,7 +2,6 @@ import {
   ApiError,
   adminV1,
   type CallContext,
-  type CompleteHandlers,
   defaultLog,
   type groupsV1,
   type Handlers,
@@ -109,9 +108,9 @@ export class ClusterNode implements ClientServices {
   readonly broker: Broker;
   readonly logService: LogHandlers;
   readonly manyLogsService: Handlers<typeof manyLogsV1.ManyLogsDefinition>;
-  readonly logsService: CompleteHandlers<typeof logsV1.LogsDefinition>;
-  readonly groupsService: CompleteHandlers<typeof groupsV1.GroupsDefinition>;
-  readonly adminService: CompleteHandlers<typeof adminV1.AdminServiceDefinition>;
+  readonly logsService: Handlers<typeof logsV1.LogsDefinition>;
+  readonly groupsService: Handlers<typeof groupsV1.GroupsDefinition>;
+  readonly adminService: Handlers<typeof adminV1.AdminServiceDefinition>;
   readonly replicasService: Handlers<typeof replicasV1.ReplicasServiceDefinition>;
   /** For clients outside the nodes' network. */
   readonly external: ClientServices;
@@ -119,7 +118,7 @@ export class ClusterNode implements ClientServices {
   readonly raftFrames: FramesHandler;
   readonly membershipService: Handlers<typeof membershipV1.MembershipServiceDefinition>;
   readonly systemService: Handlers<typeof systemV1.SystemServiceDefinition>;
-  readonly requestService: CompleteHandlers<typeof requestsV1.RequestServiceDefinition>;
+  readonly requestService: Handlers<typeof requestsV1.RequestServiceDefinition>;
   readonly coordinatorService: Handlers<typeof coordinatorV1.CoordinatorServiceDefinition>;
   readonly inspectionService: Handlers<typeof inspectionV1.InspectionServiceDefinition>;
   /** The logs for HTTP clients. */
@@ -295,7 +294,7 @@ export class ClusterNode implements ClientServices {
    * Asks another node for its view of the cluster, for a client of this one. A node of an earlier
    * release refuses that. Then this node answers, under its own id.
    */
-  async statusOf(node: string, context: CallContext): Promise<adminV1.DecodedGetClusterStatusResponse> {
+  async statusOf(node: string, context: CallContext): Promise<adminV1.GetClusterStatusResponse> {
     const call = { node, service: adminV1.AdminServiceDefinition, onBehalfOf: context };
     try {
       return await askNode(call, this.#parts.forwarding, (client, settings) => client.getClusterStatus({}, settings));

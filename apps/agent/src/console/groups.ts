@@ -95,11 +95,7 @@ function statusOf(
   };
 }
 
-async function pageOf(
-  group: string,
-  after: string,
-  request: ConsoleRequest,
-): Promise<groupsV1.DecodedDescribeGroupResponse> {
+async function pageOf(group: string, after: string, request: ConsoleRequest): Promise<groupsV1.DescribeGroupResponse> {
   const describe = (last: string) =>
     request.services.groupsService.describeGroup({ group, after: last, limit: pageLogs }, request.context);
   const page = await describe(after);

@@ -4,7 +4,7 @@ import type { NodesAnswer, ShownNode } from '@commitlog/console';
 import { isLoopback, isWildcard } from '@commitlog/membership/core';
 import type { ConsoleRequest } from './request.js';
 
-type Status = adminV1.DecodedGetClusterStatusResponse;
+type Status = adminV1.GetClusterStatusResponse;
 
 /** How long the answer waits for a node that does not respond. */
 const askMs = 1000;

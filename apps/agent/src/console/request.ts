@@ -26,7 +26,7 @@ export interface ConsoleRequest {
   /** The cursors of consumer groups in logs with these ids. */
   readonly cursorsIn: (logs: ReadonlySet<string>) => Promise<readonly GroupCursor[]>;
   /** Asks a node for its view of the cluster. */
-  readonly askStatus: (node: string, context: CallContext) => Promise<adminV1.DecodedGetClusterStatusResponse>;
+  readonly askStatus: (node: string, context: CallContext) => Promise<adminV1.GetClusterStatusResponse>;
   /** Where this node serves the timeline, and whether to other machines, too. */
   readonly timeline: { readonly address: Address; readonly isRemote: boolean };
   /** Limits the searches and downloads of all visitors. */

@@ -2,8 +2,8 @@ import {
   ApiError,
   adminV1,
   type CallContext,
-  type CompleteHandlers,
   encodeBlocking,
+  type Handlers,
   notLeader,
   requireInteger,
   requireLogName,
@@ -36,7 +36,7 @@ export interface AdminServiceComponents extends StatusComponents {
   readonly clock: Clock;
   readonly disk: Pick<DiskForecast, 'lookAhead'>;
   /** Asks another node, for a client whose permission this node has checked. */
-  readonly statusOf: (node: string, context: CallContext) => Promise<adminV1.DecodedGetClusterStatusResponse>;
+  readonly statusOf: (node: string, context: CallContext) => Promise<adminV1.GetClusterStatusResponse>;
 }
 
 /** Number of logs that the answer to a removal names. */
@@ -50,7 +50,7 @@ const everyMs = 20;
  * The admin API. Every node answers. If only the leader can do something, the others refuse, and
  * name the leader.
  */
-export class AdminService implements CompleteHandlers<Definition> {
+export class AdminService implements Handlers<Definition> {
   readonly #with: AdminServiceComponents;
 
   constructor(components: AdminServiceComponents) {
@@ -60,7 +60,7 @@ export class AdminService implements CompleteHandlers<Definition> {
   async getClusterStatus(
     { nodeId }: adminV1.GetClusterStatusRequest,
     context: CallContext,
-  ): Promise<adminV1.DecodedGetClusterStatusResponse> {
+  ): Promise<adminV1.GetClusterStatusResponse> {
     const { nodeId: self, statusOf, view, disk } = this.#with;
     if (nodeId && nodeId !== self) {
       const status = await statusOf(nodeId, context);
@@ -75,17 +75,14 @@ export class AdminService implements CompleteHandlers<Definition> {
     };
   }
 
-  listMembers(): adminV1.DecodedListMembersResponse {
+  listMembers(): adminV1.ListMembersResponse {
     const { view, removals } = this.#with;
     const known = [...view.members].map(nodeOf);
     const nodes = new Set([...known, ...view.gossip().map(({ name }) => name), ...removals.removed]);
     return { members: [...nodes].sort().flatMap((node) => describeMembers(node, this.#with)) };
   }
 
-  async addMember(
-    { nodeId }: adminV1.AddMemberRequest,
-    { signal }: CallContext,
-  ): Promise<adminV1.DecodedAddMemberResponse> {
+  async addMember({ nodeId }: adminV1.AddMemberRequest, { signal }: CallContext): Promise<adminV1.AddMemberResponse> {
     const { removals, logs } = this.#with;
     await this.#asLeader(async () => {
       const records = logs()?.nodeRecords;
@@ -101,7 +98,7 @@ export class AdminService implements CompleteHandlers<Definition> {
   async removeMember(
     { nodeId, force }: adminV1.RemoveMemberRequest,
     { signal }: CallContext,
-  ): Promise<adminV1.DecodedRemoveMemberResponse> {
+  ): Promise<adminV1.RemoveMemberResponse> {
     const { removals, inSync } = this.#with;
     await this.#asLeader(async () => {
       if (!force && !removals.removed.has(nodeId)) await inSync.requireDispensable(nodeId);
@@ -153,7 +150,7 @@ export class AdminService implements CompleteHandlers<Definition> {
   async getLogsHealth(
     _: adminV1.GetLogsHealthRequest,
     { deadlineMs }: CallContext,
-  ): Promise<adminV1.DecodedGetLogsHealthResponse> {
+  ): Promise<adminV1.GetLogsHealthResponse> {
     const { inSync, logs, clock } = this.#with;
     // Busy nodes need seconds for an answer, but a silent one must not use up the caller's time.
     const leftMs = Math.max(deadlineMs - clock.wallMs(), 1);

@@ -1,4 +1,4 @@
-import type { adminV1, CompleteHandlers, groupsV1, Handlers, logsV1, manyLogsV1 } from '@commitlog/api';
+import type { adminV1, groupsV1, Handlers, logsV1, manyLogsV1 } from '@commitlog/api';
 import type { Tokens } from '@commitlog/auth/server';
 import type { Broker } from '@commitlog/broker';
 import type { Gossip } from '@commitlog/cluster';
@@ -17,9 +17,9 @@ import { ManyLogsService } from './many-logs-service.js';
 export interface ClientServices {
   readonly logService: LogHandlers;
   readonly manyLogsService: Handlers<typeof manyLogsV1.ManyLogsDefinition>;
-  readonly logsService: CompleteHandlers<typeof logsV1.LogsDefinition>;
-  readonly groupsService: CompleteHandlers<typeof groupsV1.GroupsDefinition>;
-  readonly adminService: CompleteHandlers<typeof adminV1.AdminServiceDefinition>;
+  readonly logsService: Handlers<typeof logsV1.LogsDefinition>;
+  readonly groupsService: Handlers<typeof groupsV1.GroupsDefinition>;
+  readonly adminService: Handlers<typeof adminV1.AdminServiceDefinition>;
 }
 
 export interface ClientServicesComponents

@@ -31,10 +31,10 @@ const lookupMsMax = 500;
  *   for an action that an older node would refuse
  */
 export async function createToken(
-  { logs: names, actions, groups = [], adminGroups = [], ttlMs }: logsV1.CreateTokenRequest,
+  { logs: names, actions, groups, adminGroups, ttlMs }: logsV1.CreateTokenRequest,
   context: CallContext,
   components: CreateTokenComponents,
-): Promise<logsV1.DecodedCreateTokenResponse> {
+): Promise<logsV1.CreateTokenResponse> {
   if (actions.includes('describe') && !components.features.has('describeTokens')) {
     throw needsUpgrade('tokens with the action describe');
   }

@@ -2,8 +2,8 @@ import {
   ApiError,
   type CallContext,
   type CallSettings,
-  type CompleteHandlers,
   groupsV1,
+  type Handlers,
   notLeader,
   type ServiceClient,
 } from '@commitlog/api';
@@ -55,7 +55,7 @@ const retryAfterMs = 100;
  * The public gRPC service `log.v1.Groups`. The leader of the system group answers, because the
  * store is there. The other nodes pass calls on to it. It also checks the permissions.
  */
-export function groupsService(components: GroupsServiceComponents): CompleteHandlers<Definition> {
+export function groupsService(components: GroupsServiceComponents): Handlers<Definition> {
   const { self, system, logs, broker, coordinator, deadLetters, jobs, transactions, forwarding, addressOf } =
     components;
 

@@ -1,11 +1,4 @@
-import {
-  ApiError,
-  type CallContext,
-  type CompleteHandlers,
-  encodeBlocking,
-  logsV1,
-  requireInteger,
-} from '@commitlog/api';
+import { ApiError, type CallContext, encodeBlocking, type Handlers, logsV1, requireInteger } from '@commitlog/api';
 import type { Broker, CatalogLog, LogPurpose, LogSettings, PartitionedLog } from '@commitlog/broker';
 import { type LogAdministration, withAddress } from '@commitlog/broker';
 import { contentTypeOf, isForksOnly, partitionedNameOf } from '@commitlog/broker/internal';
@@ -42,7 +35,7 @@ const stateOf = {
 } as const satisfies Record<CatalogLog['state'], logsV1.LogState>;
 
 /** The gRPC service `log.v1.Logs`, which creates, lists and changes logs. */
-export function logsService(components: LogsServiceComponents): CompleteHandlers<typeof logsV1.LogsDefinition> {
+export function logsService(components: LogsServiceComponents): Handlers<typeof logsV1.LogsDefinition> {
   const { broker, addressOf } = components;
   const logsOf = (context: CallContext): LogAdministration => broker.session(context).logs;
   const withLeader = (error: unknown): Promise<never> => Promise.reject(withAddress(error, addressOf));

@@ -1,14 +1,11 @@
-import { ApiError, type CallContext, type CompleteHandlers, type logsV1, requireInteger } from '@commitlog/api';
+import { ApiError, type CallContext, type Handlers, type logsV1, requireInteger } from '@commitlog/api';
 import { inspectionV1 } from '@commitlog/api/peer';
 import type { Broker, NodeLogs } from '@commitlog/broker';
 import { needsUpgrade, withCatalog } from '@commitlog/broker/internal';
 import type { Forwarding } from '@commitlog/cluster';
 import { askNode } from '@commitlog/cluster/internal';
 
-export type QuotaHandlers = Pick<
-  CompleteHandlers<typeof logsV1.LogsDefinition>,
-  'setQuota' | 'listQuotas' | 'deleteQuota'
->;
+export type QuotaHandlers = Pick<Handlers<typeof logsV1.LogsDefinition>, 'setQuota' | 'listQuotas' | 'deleteQuota'>;
 
 export interface QuotaHandlersComponents {
   /** The id of this node. */

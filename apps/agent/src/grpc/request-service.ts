@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import { ApiError, type CallContext, type CompleteHandlers, type Outgoing, toStatus } from '@commitlog/api';
+import { ApiError, type CallContext, type Handlers, type Outgoing, toStatus } from '@commitlog/api';
 import type { requestsV1 } from '@commitlog/api/peer';
 import { type Broker, type Marker, withAddress } from '@commitlog/broker';
 import { bufferOf } from '@commitlog/runtime';
@@ -11,7 +11,7 @@ type Definition = typeof requestsV1.RequestServiceDefinition;
 export function requestService(
   broker: Pick<Broker, 'session' | 'mark'>,
   seals: { deliver(request: requestsV1.SealRequest): Promise<boolean> },
-): CompleteHandlers<Definition> {
+): Handlers<Definition> {
   return {
     append: (messages, context, responses) =>
       answerAll(messages, context, responses, (message) => answerAppend(message, context, broker)),

@@ -39,7 +39,7 @@ const healthOf: { readonly [S in MemberStatus]: adminV1.Health } = {
 };
 
 /** The cluster as this node sees it. */
-export function ownStatus(components: StatusComponents): adminV1.DecodedGetClusterStatusResponse {
+export function ownStatus(components: StatusComponents): adminV1.GetClusterStatusResponse {
   const { clusterId, nodeId, version, log, logs, system, view, upgrade, catchUp, alarms } = components;
   const { leader, term, commitIndex, configuration, isStorageRefusing, isRefusingData } = log.member.status;
   const { voters, learners } = configuration.configuration;
@@ -86,10 +86,7 @@ function storeStatus(system: Group | undefined, view: ClusterView): adminV1.Stor
 }
 
 /** One entry for each disk of a member, or one entry for a node that is not a member. */
-export function describeMembers(
-  node: string,
-  { log, logs, view, removals }: StatusComponents,
-): adminV1.DecodedMember[] {
+export function describeMembers(node: string, { log, logs, view, removals }: StatusComponents): adminV1.Member[] {
   const { status } = log.member;
   const gossiped = view.gossip().find(({ name }) => name === node);
   const common = {

@@ -150,7 +150,7 @@ describe('the service that manages logs', () => {
   });
 
   it('creates a token that describes a log or group once all nodes would accept it', async () => {
-    const request = { logs: ['billing'], actions: ['describe'], ttlMs: 60_000n };
+    const request = { logs: ['billing'], actions: ['describe'], groups: [], adminGroups: [], ttlMs: 60_000n };
     const create = (protocol: number, allowed: string) =>
       serviceWith(undefined, protocol).createToken(
         request,
@@ -167,7 +167,7 @@ describe('the service that manages logs', () => {
     const { partitioned } = system.catalog;
     await system.result(partitioned.open('orders', { count: 2 }));
     const service = serviceWith(system.catalog);
-    const request = { logs: ['orders', 'chat'], actions: ['consume'], groups: [], ttlMs: 60_000n };
+    const request = { logs: ['orders', 'chat'], actions: ['consume'], groups: [], adminGroups: [], ttlMs: 60_000n };
     const find = partitioned.find.bind(partitioned);
     partitioned.find = (name, options) => (options?.isCurrent ? new Promise(() => {}) : find(name));
     const { token, logs } = await service.createToken(
@@ -192,7 +192,7 @@ describe('the service that manages logs', () => {
 
   it('creates tokens with rights that the caller has', async () => {
     const service = serviceWith();
-    const request = { logs: ['chat/*'], actions: ['consume'], groups: [], ttlMs: 60_000n };
+    const request = { logs: ['chat/*'], actions: ['consume'], groups: [], adminGroups: [], ttlMs: 60_000n };
     const { token } = await service.createToken(request, contextOf());
     expect(await tokens.verify(token)).toMatchObject({ token: { subject: 'alice' } });
     const other = contextOf((log) => log === 'orders');

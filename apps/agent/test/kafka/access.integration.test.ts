@@ -82,7 +82,9 @@ async function tokenFor(request: { logs: string[]; actions: string[]; groups?: s
     ...{ principal: { kind: 'client', subject: 'root' } as const, mayUse: () => true, timesForwarded: 0 },
     ...{ method: '', peer: '', deadlineMs: Infinity, signal: new AbortController().signal },
   };
-  return (await agent.node.logsService.createToken({ groups: [], ttlMs: 600_000n, ...request }, context)).token;
+  return (
+    await agent.node.logsService.createToken({ groups: [], adminGroups: [], ttlMs: 600_000n, ...request }, context)
+  ).token;
 }
 
 const withToken = (password: string) => ({

@@ -86,10 +86,4 @@ describe('a program for the release 2df7f95f', () => {
     await append('single');
     expect((await Promise.all(outcomes)).sort()).toEqual(['UNAVAILABLE', 'UNAVAILABLE', 'a record']);
   });
-
-  it('creates a token with a request that lacks `groups`', async () => {
-    const request = { logs: ['invoices'], actions: ['consume'], ttlMs: 60_000n };
-    const { logs } = await nodes()[0]!.logsService.createToken(request, newContext());
-    expect(logs).toEqual(['invoices']);
-  });
 });

@@ -274,7 +274,9 @@ describe('a client with only describe', () => {
     for (const value of two) await send('POST', log, {}, value);
     await cluster.client(founder.address, groupsV1.GroupsDefinition, 'root').resetGroup(reset);
     // Over HTTP only the token limits it, and elsewhere only the policy.
-    const { token } = await asRoot().createToken({ logs: ['*'], actions: ['describe'], ttlMs: 3_600_000n });
+    const { token } = await asRoot().createToken(
+      logsV1.CreateTokenRequest.fromPartial({ logs: ['*'], actions: ['describe'], ttlMs: 3_600_000n }),
+    );
     monitor = {
       ...cluster,
       client: (target, service) => cluster.client(target, service, 'monitor'),

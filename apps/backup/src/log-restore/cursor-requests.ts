@@ -43,7 +43,7 @@ export function cursorRequests(
   });
 }
 
-function cursorIn(id: string, group: GroupToRestore): Omit<groupsV1.RestoredCursor, 'log' | 'logId'> {
+function cursorIn(id: string, group: GroupToRestore): Omit<groupsV1.RestoredCursor, 'log' | 'logId' | 'replays'> {
   const progress = group.progress?.get(id);
   return {
     cursor: BigInt(group.cursors.get(id)!),

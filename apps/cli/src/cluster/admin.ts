@@ -165,19 +165,19 @@ export class Admin {
    * Asks one server for its view; `undefined` when it does not answer in time. Leaves time for
    * other calls.
    */
-  one(server: string): Promise<adminV1.DecodedGetClusterStatusResponse | undefined> {
+  one(server: string): Promise<adminV1.GetClusterStatusResponse | undefined> {
     return this.through(this.#client(server));
   }
 
   /** Asks all servers at once, as {@link one} does. The map gets each view when it arrives. */
-  earlyViews(): ReadonlyMap<string, adminV1.DecodedGetClusterStatusResponse | undefined> {
-    const views = new Map<string, adminV1.DecodedGetClusterStatusResponse | undefined>();
+  earlyViews(): ReadonlyMap<string, adminV1.GetClusterStatusResponse | undefined> {
+    const views = new Map<string, adminV1.GetClusterStatusResponse | undefined>();
     for (const server of this.#connection.servers) void this.one(server).then((view) => views.set(server, view));
     return views;
   }
 
   /** Like {@link one}. With `nodeId`, the server passes the question on to that node. */
-  async through(client: AdminClient, nodeId?: string): Promise<adminV1.DecodedGetClusterStatusResponse | undefined> {
+  async through(client: AdminClient, nodeId?: string): Promise<adminV1.GetClusterStatusResponse | undefined> {
     try {
       return await client.getClusterStatus({ nodeId }, { timeoutMs: this.#timeLeftMs() / 2 });
     } catch (error) {

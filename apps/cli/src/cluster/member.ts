@@ -22,7 +22,7 @@ export interface ShownMember {
   readonly zone: string | null;
 }
 
-export function shownMember(member: adminV1.DecodedMember): ShownMember {
+export function shownMember(member: adminV1.Member): ShownMember {
   const { nodeId, address, role, health, isLeader, isDataLost, storageId, matchIndex, zone = null } = member;
   return {
     nodeId,

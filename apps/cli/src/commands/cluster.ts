@@ -309,7 +309,7 @@ function atRisk({
   fragile,
   atRisk: all = stopped + fragile,
   examples,
-}: adminV1.DecodedGetLogsHealthResponse): string {
+}: adminV1.GetLogsHealthResponse): string {
   const others = all - examples.length;
   return `${examples.join(', ')}${others > 0 ? ` and ${count(others)} more` : ''}`;
 }

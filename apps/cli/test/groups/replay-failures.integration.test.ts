@@ -11,11 +11,12 @@ async function serve(replay: Replay): Promise<string> {
     { credentials: ServerCredentials.createInsecure(), security: 'insecure', onDefect: console.error },
   );
   const none = () => Promise.reject(new Error('not here'));
+  const { methods } = groupsV1.GroupsDefinition;
+  const unused = Object.fromEntries(Object.keys(methods).map((name) => [name, none]));
   const logs = [{ log: 'orders' }, { log: 'returns' }];
   const nothing = groupsV1.ReplayDeadLettersResponse.fromPartial({ isToSource: true });
   server.serve(groupsV1.GroupsDefinition, {
-    ...{ sync: none, syncStream: none, appendDeadLetters: none, readDeadLetters: none },
-    ...{ listGroups: none, resetGroup: none, deleteGroup: none },
+    ...(unused as Record<keyof typeof methods, typeof none>),
     describeGroup: () => groupsV1.DescribeGroupResponse.fromPartial({ group: { group: 'shop' }, logs }),
     replayDeadLetters: (request) => ({ ...nothing, ...replay(request) }),
   });

@@ -58,7 +58,7 @@ export class LogStatus {
     return {
       lastFailure: this.#lastFailure && { ...this.#lastFailure, retryAtMs: retry && BigInt(retry.dueAtMs) },
       wait: this.#waitOf(activity),
-      ...(this.#errors.size > 0 && { retryErrors: this.#retryErrors() }),
+      retryErrors: this.#errors.size > 0 ? this.#retryErrors() : [],
     };
   }
 

@@ -9,7 +9,7 @@ import type { GroupSyncs, SyncedMember } from './syncs.js';
 import type { GroupWorld } from './world.js';
 
 /** What a call says of a log besides its cursor. */
-export type LogReport = Omit<groupsV1.HeldLog, 'logId' | 'epoch' | 'cursor' | 'skipped' | 'isReleased'>;
+export type LogReport = Partial<Omit<groupsV1.HeldLog, 'logId' | 'epoch' | 'cursor' | 'skipped' | 'isReleased'>>;
 
 /** The work on one log, while the member has it. */
 export interface LogWork {
@@ -173,11 +173,15 @@ export class Member implements SyncedMember {
       const { logId, epoch } = next ?? assigned;
       const isMoved = next === undefined && holding.sentCursor > savedCursor;
       return {
-        ...{ logId, epoch, isReleased: holding.isReleaseSent },
+        logId,
+        epoch,
+        isReleased: holding.isReleaseSent,
         cursor: isMoved ? BigInt(holding.sentCursor) : undefined,
         skipped: next?.skipped ?? BigInt(skipped),
+        keptJobs: holding.isReleaseSent && holding.kept ? holding.kept.all : [],
+        settledNotes: [],
+        retryErrors: [],
         ...report,
-        ...(holding.isReleaseSent && holding.kept && { keptJobs: holding.kept.all }),
       };
     });
     this.#isLeavingSent = this.#isLeaving;
@@ -427,8 +431,8 @@ export class Member implements SyncedMember {
     }
   }
 
-  #reportKept(): Pick<groupsV1.GroupMember, 'endedJobs' | 'keepsReplay'> | undefined {
-    if (this.#keeping.size === 0) return undefined;
+  #reportKept(): Pick<groupsV1.GroupMember, 'endedJobs' | 'keepsReplay'> {
+    if (this.#keeping.size === 0) return { endedJobs: [] };
     const endedJobs: groupsV1.EndedJob[] = [];
     for (const holding of this.#keeping) {
       const ends = holding.isReleaseSent ? holding.kept!.unreported.slice(0, keptJobsMax - endedJobs.length) : [];

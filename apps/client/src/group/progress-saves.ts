@@ -214,7 +214,7 @@ export class ProgressSaves {
 
   #discard(): void {
     this.#discardSequence = this.#nextSequence;
-    this.#newest = { sequence: this.#discardSequence, data: none, front: 0n, waiting: 0 };
+    this.#newest = { sequence: this.#discardSequence, data: none, front: 0n, waiting: 0, counts: [] };
     this.#with.syncSoon();
   }
 

@@ -8,13 +8,7 @@ import {
 } from '@grpc/grpc-js';
 import { ApiError } from '../errors.js';
 import { grpcCodeName, grpcCodes } from '../grpc-code.js';
-import {
-  type DecodedResponseOf,
-  type MethodDefinition,
-  pathOf,
-  type RequestOf,
-  type ServiceDefinition,
-} from '../service.js';
+import { type MethodDefinition, pathOf, type RequestOf, type ResponseOf, type ServiceDefinition } from '../service.js';
 import { decode, encode } from './codec.js';
 import { warn } from './failures.js';
 import type { ClientConnection } from './framed-calls/client-connection.js';
@@ -74,10 +68,10 @@ export interface Duplex<Req, Res> extends Responses<Res> {
  * be encoded is not sent.
  */
 export type Method<M extends MethodDefinition> = M['requestStream'] extends true
-  ? (settings?: CallSettings) => Duplex<RequestOf<M>, DecodedResponseOf<M>>
+  ? (settings?: CallSettings) => Duplex<RequestOf<M>, ResponseOf<M>>
   : M['responseStream'] extends true
-    ? (request: RequestOf<M>, settings?: CallSettings) => Responses<DecodedResponseOf<M>>
-    : (request: RequestOf<M>, settings?: CallSettings) => Promise<DecodedResponseOf<M>>;
+    ? (request: RequestOf<M>, settings?: CallSettings) => Responses<ResponseOf<M>>
+    : (request: RequestOf<M>, settings?: CallSettings) => Promise<ResponseOf<M>>;
 
 export type ServiceClient<S extends ServiceDefinition> = {
   readonly [K in keyof S['methods']]: Method<S['methods'][K]>;

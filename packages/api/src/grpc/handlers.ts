@@ -9,14 +9,7 @@ import type {
   UntypedServiceImplementation,
 } from '@grpc/grpc-js';
 import type { ApiError } from '../errors.js';
-import {
-  type DecodedResponseOf,
-  type MethodDefinition,
-  pathOf,
-  type RequestOf,
-  type ResponseOf,
-  type ServiceDefinition,
-} from '../service.js';
+import { type MethodDefinition, pathOf, type RequestOf, type ResponseOf, type ServiceDefinition } from '../service.js';
 import type { CallContext } from './call-context.js';
 import { decode, encode } from './codec.js';
 import { incoming, once } from './incoming.js';
@@ -31,29 +24,15 @@ import type { ErrorTrailer } from './trailer.js';
  * The end of the requests does not mean that the client succeeded: a client on Node.js that cancels
  * sends a normal end before the reset. Exceptions after the end of the call are ignored.
  */
-export type Handler<M extends MethodDefinition, Response = ResponseOf<M>> = M['responseStream'] extends true
+export type Handler<M extends MethodDefinition> = M['responseStream'] extends true
   ? M['requestStream'] extends true
-    ? (requests: AsyncIterable<RequestOf<M>>, context: CallContext, responses: Outgoing<Response>) => Promise<void>
-    : (request: RequestOf<M>, context: CallContext, responses: Outgoing<Response>) => Promise<void>
-  : (request: RequestOf<M>, context: CallContext) => Promise<Response> | Response;
+    ? (requests: AsyncIterable<RequestOf<M>>, context: CallContext, responses: Outgoing<ResponseOf<M>>) => Promise<void>
+    : (request: RequestOf<M>, context: CallContext, responses: Outgoing<ResponseOf<M>>) => Promise<void>
+  : (request: RequestOf<M>, context: CallContext) => Promise<ResponseOf<M>> | ResponseOf<M>;
 
-/**
- * A handler for each method of a service. Methods that were added after the service's first release
- * may be left out. Their calls get the status `UNIMPLEMENTED`, as from a server of that release.
- */
+/** A handler for each method of a service. */
 export type Handlers<S extends ServiceDefinition> = {
-  readonly [K in keyof S['methods'] as S['methods'][K] extends AddedLater ? never : K]: Handler<S['methods'][K]>;
-} & {
-  readonly [K in keyof S['methods'] as S['methods'][K] extends AddedLater ? K : never]?: Handler<S['methods'][K]>;
-};
-
-interface AddedLater {
-  readonly isAddedLater: true;
-}
-
-/** Handlers for all methods of this release, whose responses have all fields. */
-export type CompleteHandlers<S extends ServiceDefinition> = {
-  readonly [K in keyof S['methods']]: Handler<S['methods'][K], DecodedResponseOf<S['methods'][K]>>;
+  readonly [K in keyof S['methods']]: Handler<S['methods'][K]>;
 };
 
 /** Adds a service to a server. */
@@ -96,25 +75,23 @@ export function grpcService(service: ServiceDefinition): GrpcService {
   return Object.fromEntries(entries);
 }
 
-/** A method that has a handler. */
+/** A method with its handler. */
 export interface ServedMethod {
   readonly key: string;
   readonly method: MethodDefinition;
   readonly handler: AnyHandler;
 }
 
-/** @throws TypeError if a method of the service's first release has no handler */
+/** @throws TypeError if a method has no handler */
 export function servedMethods<S extends ServiceDefinition>(service: S, handlers: Handlers<S>): ServedMethod[] {
   const byKey = handlers as Readonly<Record<string, AnyHandler | undefined>>;
-  const served = Object.entries(service.methods).filter(([key, method]) => !method.isAddedLater || byKey[key]);
-  return served.map(([key, method]) => {
+  return Object.entries(service.methods).map(([key, method]) => {
     const handler = byKey[key];
     if (handler === undefined) throw new TypeError(`no handler for ${pathOf(service, method)}`);
     return { key, method, handler: handler.bind(handlers) };
   });
 }
 
-/** grpc-js answers the calls of a method without a handler. */
 export function grpcHandlers(served: readonly ServedMethod[], host: HandlerHost): UntypedServiceImplementation {
   const entries = served.map(({ key, method, handler }) => {
     if (!method.responseStream) return [key, unary(method, handler, host)];

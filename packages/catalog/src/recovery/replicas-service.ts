@@ -20,7 +20,7 @@ export interface ReplicasServiceComponents extends Omit<LogRecoveryComponents, '
   readonly withCatalog: <T>(work: () => Promise<T>, log?: string) => Promise<T>;
 }
 
-type ReplicasService = Handlers<typeof replicasV1.ReplicasServiceDefinition>;
+type ReplicasService = Omit<Handlers<typeof replicasV1.ReplicasServiceDefinition>, 'claimArchive'>;
 
 /** How long another node may take to answer. */
 const timeoutMs = 4000;

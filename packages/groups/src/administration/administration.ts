@@ -133,7 +133,7 @@ export class GroupAdministration {
     { group: name, after, limit, omitsLag = false, includesProgress = false }: groupsV1.DescribeGroupRequest,
     principal: Principal,
     deadlineMs: number = Number.POSITIVE_INFINITY,
-  ): Promise<groupsV1.DecodedDescribeGroupResponse> {
+  ): Promise<groupsV1.DescribeGroupResponse> {
     const group = requireAnyGroupName(name);
     const { access, index, rounds } = this.#with;
     access.requireOnGroup(principal, groupActions.describe, group);

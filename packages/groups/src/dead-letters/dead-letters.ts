@@ -158,10 +158,7 @@ export class DeadLetters {
   }
 
   /** Describes a group together with its dead letters. */
-  async describe(
-    request: groupsV1.DescribeGroupRequest,
-    caller: Caller,
-  ): Promise<groupsV1.DecodedDescribeGroupResponse> {
+  async describe(request: groupsV1.DescribeGroupRequest, caller: Caller): Promise<groupsV1.DescribeGroupResponse> {
     const described = await this.#with.coordinator.administration.describe(
       request,
       caller.principal,
@@ -175,7 +172,7 @@ export class DeadLetters {
     described: groupsV1.DescribeGroupResponse,
     { group, omitsLag }: groupsV1.DescribeGroupRequest,
     caller: Caller,
-  ): Promise<groupsV1.DecodedDescribeGroupResponse> {
+  ): Promise<groupsV1.DescribeGroupResponse> {
     const { coordinator, store, clock } = this.#with;
     await coordinator.parts.index.loaded();
     const letters = described.logs.map(({ logId }) => coordinator.parts.index.deadLettersOf(logId));

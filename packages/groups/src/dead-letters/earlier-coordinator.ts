@@ -35,7 +35,13 @@ export class EarlierCoordinator {
   async sync(group: string, { id, name }: IndexedLog, report: MemberReport): Promise<Assignment | undefined> {
     const { id: memberId, isLeaving, host, outputLog } = report;
     const held = report.held.map(({ log: logId, epoch, cursor = 0, skipped, isReleased }) => {
-      return { logId, epoch, cursor: BigInt(cursor), skipped: BigInt(skipped), isReleased };
+      return groupsV1.HeldLog.fromPartial({
+        logId,
+        epoch,
+        cursor: BigInt(cursor),
+        skipped: BigInt(skipped),
+        isReleased,
+      });
     });
     const member = groupsV1.GroupMember.fromPartial({ group, memberId, logs: [name], isLeaving, host });
     const [state] = (await this.#calls.sync({ members: [{ ...member, held, outputLog }] })).members;

@@ -1,4 +1,4 @@
-import type { groupsV1 } from '@commitlog/api';
+import { groupsV1 } from '@commitlog/api';
 import type { Session } from '@commitlog/broker';
 import { deadLetterHeaders, encodeBatch, stampBatch } from '@commitlog/record';
 import { expect, it, vi } from 'vitest';
@@ -48,7 +48,7 @@ async function open() {
     const owner = { group, memberId: member.id, logId, epoch };
     return {
       supersede: (superseded: groupsV1.SupersededLetters) =>
-        groups.ask({ ...member.request, held: [{ logId, epoch, isReleased: false, skipped: 0n, superseded }] }),
+        groups.ask({ ...member.request, held: [groupsV1.HeldLog.fromPartial({ logId, epoch, superseded })] }),
       findRepeated: async (firstLetterOffset?: bigint, deadlineMs = caller.deadlineMs) =>
         (
           await system.result(

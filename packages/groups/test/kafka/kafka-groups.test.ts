@@ -155,7 +155,7 @@ it.each([
   const { id, logs: sources, deadLetters } = await system.result(restores.begin(wanted));
   const logs = [...sources, ...deadLetters!];
   const read = logs.find(({ name }) => name === topic)!.id;
-  const cursors = restored.map((cursor) => ({ ...cursor, log: 'orders', logId: id }));
+  const cursors = restored.map((cursor) => ({ ...cursor, log: 'orders', logId: id, replays: [] }));
   const admin = { kind: 'client', subject: 'admin' } as const;
   await system.result(restore.add({ group: 'billing', cursors, isDryRun: false, expires: true }, admin));
   const beforeNaming = () => rewindRestored(logs, system);

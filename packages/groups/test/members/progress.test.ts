@@ -1,4 +1,4 @@
-import type { groupsV1 } from '@commitlog/api';
+import { groupsV1 } from '@commitlog/api';
 import { expect, test, vi } from 'vitest';
 import { TestGroups } from '../groups.js';
 
@@ -12,7 +12,7 @@ async function owned() {
   const { id: logId, epoch } = owner.held.get('orders/0')!;
   const report = (sequence: number, text: string) => {
     const progress = { sequence, data: Buffer.from(text), front: 50n, waiting: 1 };
-    return groups.ask({ ...owner.request, held: [{ logId, epoch, skipped: 0n, isReleased: false, progress }] });
+    return groups.ask({ ...owner.request, held: [groupsV1.HeldLog.fromPartial({ logId, epoch, progress })] });
   };
   return { groups, owner, report };
 }

@@ -18,7 +18,7 @@ describe('the members of a stream', () => {
     await groups.system.pass(100);
     const { members } = await ask(unchanged);
     const held = members[0]!.logs.map(({ logId, epoch, cursor, skipped }) => {
-      return { logId, epoch, cursor, skipped, isReleased: false };
+      return groupsV1.HeldLog.fromPartial({ logId, epoch, cursor, skipped });
     });
     expect(held).toHaveLength(2);
     expect(await ask({ members: [{ ...first, held }], cursors: [] })).toMatchObject({ members: [] });

@@ -15,7 +15,7 @@ it('adds a cursor within the hidden log once, and none after the restore', async
   } as const;
   const { id } = await system.result(restores.begin({ name: 'orders', source: 'one', logs: [log] }));
   const add = (group: string, cursor: bigint, name = 'orders') => {
-    const cursors = [{ log: name, logId: id, cursor, metadata: 'note' }];
+    const cursors = [{ log: name, logId: id, cursor, metadata: 'note', replays: [] }];
     return system.result(coordinator.restore.add({ group, cursors, isDryRun: false, expires: true }, principal));
   };
   await add('billing', 100n);

@@ -1,3 +1,4 @@
+import { groupsV1 } from '@commitlog/api';
 import { describe, expect, test } from 'vitest';
 import type { MemberConnection } from '../../src/state/lease.js';
 import { TestGroups } from '../groups.js';
@@ -84,7 +85,7 @@ describe('a stored attempt', () => {
   async function attempting() {
     const { groups } = await connectedOwner();
     const { member, assigned } = await successorIn(groups);
-    const held = { logId: assigned.logId, epoch: assigned.epoch, skipped: 0n, isReleased: false };
+    const held = groupsV1.HeldLog.fromPartial({ logId: assigned.logId, epoch: assigned.epoch });
     const report = (sequence: number, aloneOffset?: bigint) =>
       groups.ask({ ...member.request, held: [{ ...held, recovery: { sequence, aloneOffset, isOver: false } }] });
     await report(1, 0n);

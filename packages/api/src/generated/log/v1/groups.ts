@@ -67,11 +67,6 @@ export interface SyncRequest {
   members: GroupMember[];
 }
 
-/** {@link SyncRequest} as it is received: with the fields that a sender may leave out. */
-export interface DecodedSyncRequest extends SyncRequest {
-  members: DecodedGroupMember[];
-}
-
 export interface GroupMember {
   /**
    * 1 to 128 letters, digits, `-`, `_` and `.`, beginning with a letter or a digit. `..` is not
@@ -142,15 +137,9 @@ export interface GroupMember {
     | boolean
     | undefined;
   /** Repeat these until a call succeeds. */
-  endedJobs?: EndedJob[] | undefined;
+  endedJobs: EndedJob[];
   /** The member has kept jobs of a replay, or reports their end. */
   keepsReplay?: boolean | undefined;
-}
-
-/** {@link GroupMember} as it is received: with the fields that a sender may leave out. */
-export interface DecodedGroupMember extends GroupMember {
-  held: DecodedHeldLog[];
-  endedJobs: EndedJob[];
 }
 
 /** A record whose handler still runs although its member has released the log. */
@@ -254,20 +243,10 @@ export interface HeldLog {
    * With `is_released`, within `room_for_jobs`. Their lanes wait until the member reports them in
    * `ended_jobs`, or expires.
    */
-  keptJobs?: KeptJob[] | undefined;
-  /** The ids of the notes that the member no longer needs. */
-  settledNotes?: number[] | undefined;
-  /** For the first 100 records that wait for another attempt. Shown by ListJobs, and not stored. */
-  retryErrors?: RetryError[] | undefined;
-}
-
-/** {@link HeldLog} as it is received: with the fields that a sender may leave out. */
-export interface DecodedHeldLog extends HeldLog {
-  progress?:
-    | DecodedProgress
-    | undefined;
   keptJobs: KeptJob[];
+  /** The ids of the notes that the member no longer needs. */
   settledNotes: number[];
+  /** For the first 100 records that wait for another attempt. Shown by ListJobs, and not stored. */
   retryErrors: RetryError[];
 }
 
@@ -337,14 +316,9 @@ export interface Progress {
   /** Number of records that wait for another attempt. Only for display. */
   waiting: number;
   /** Number of unfinished records in each lane of the data. Empty: one each. Only for display. */
-  counts?: number[] | undefined;
+  counts: number[];
   /** Only with `takes_notes`, if the data continues a former owner's. Default: `progress_format`. */
   format?: string | undefined;
-}
-
-/** {@link Progress} as it is received: with the fields that a sender may leave out. */
-export interface DecodedProgress extends Progress {
-  counts: number[];
 }
 
 /** The progress that the cluster has for a log. */
@@ -584,11 +558,6 @@ export interface SyncStreamRequest {
   cursors: MovedCursor[];
 }
 
-/** {@link SyncStreamRequest} as it is received: with the fields that a sender may leave out. */
-export interface DecodedSyncStreamRequest extends SyncStreamRequest {
-  members: DecodedGroupMember[];
-}
-
 export interface MovedCursor {
   /** Position of the log among the logs in `held` of all members, from 0. */
   held: number;
@@ -791,15 +760,9 @@ export interface DescribeGroupResponse {
   /** Request it as `after` to get further logs. Empty: there are none. */
   next: string;
   /** Oldest first. */
-  subscriptions?: GroupSubscription[] | undefined;
+  subscriptions: GroupSubscription[];
   /** Only Kafka clients have used the group. It is deleted after 7 days without members or commits. */
   expires?: boolean | undefined;
-}
-
-/** {@link DescribeGroupResponse} as it is received: with the fields that a sender may leave out. */
-export interface DecodedDescribeGroupResponse extends DescribeGroupResponse {
-  logs: DecodedGroupLog[];
-  subscriptions: GroupSubscription[];
 }
 
 /** What members have asked for. The group remembers it after they have stopped. */
@@ -894,7 +857,7 @@ export interface GroupLog {
     | string
     | undefined;
   /** The unfinished replays of this log's dead letters. */
-  replayEnds?: ReplayEnd[] | undefined;
+  replayEnds: ReplayEnd[];
   /** As in AssignedLog. */
   isRepeating?: boolean | undefined;
   superseded?:
@@ -923,11 +886,6 @@ export interface GroupLog {
     | undefined;
   /** Only with `includes_progress`, and if it says more than the cursor. */
   progress?: LogProgress | undefined;
-}
-
-/** {@link GroupLog} as it is received: with the fields that a sender may leave out. */
-export interface DecodedGroupLog extends GroupLog {
-  replayEnds: ReplayEnd[];
 }
 
 /** Which records after a cursor are finished, and which wait for a retry, for all keys of a log. */
@@ -1090,11 +1048,6 @@ export interface RestoreCursorsRequest {
   expires: boolean;
 }
 
-/** {@link RestoreCursorsRequest} as it is received: with the fields that a sender may leave out. */
-export interface DecodedRestoreCursorsRequest extends RestoreCursorsRequest {
-  cursors: DecodedRestoredCursor[];
-}
-
 export interface RestoredCursor {
   /** Name and id of a log or a partition, from BeginRestore. */
   log: string;
@@ -1110,11 +1063,6 @@ export interface RestoredCursor {
     | boolean
     | undefined;
   /** One for each dead-letter log that is restored together with the log. */
-  replays?: RestoredReplay[] | undefined;
-}
-
-/** {@link RestoredCursor} as it is received: with the fields that a sender may leave out. */
-export interface DecodedRestoredCursor extends RestoredCursor {
   replays: RestoredReplay[];
 }
 
@@ -1751,11 +1699,11 @@ export const AtomicallyAppended: MessageFns<AtomicallyAppended> = {
   },
 };
 
-function createBaseSyncRequest(): DecodedSyncRequest {
+function createBaseSyncRequest(): SyncRequest {
   return { members: [] };
 }
 
-export const SyncRequest: MessageFns<SyncRequest, DecodedSyncRequest> = {
+export const SyncRequest: MessageFns<SyncRequest> = {
   encode(message: SyncRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.members) {
       GroupMember.encode(v!, writer.uint32(82).fork()).join();
@@ -1763,7 +1711,7 @@ export const SyncRequest: MessageFns<SyncRequest, DecodedSyncRequest> = {
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): DecodedSyncRequest {
+  decode(input: BinaryReader | Uint8Array, length?: number): SyncRequest {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -1796,17 +1744,17 @@ export const SyncRequest: MessageFns<SyncRequest, DecodedSyncRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<SyncRequest>, I>>(base?: I): DecodedSyncRequest {
+  create<I extends Exact<DeepPartial<SyncRequest>, I>>(base?: I): SyncRequest {
     return SyncRequest.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<SyncRequest>, I>>(object: I): DecodedSyncRequest {
+  fromPartial<I extends Exact<DeepPartial<SyncRequest>, I>>(object: I): SyncRequest {
     const message = createBaseSyncRequest();
     message.members = object.members?.map((e) => GroupMember.fromPartial(e)) || [];
     return message;
   },
 };
 
-function createBaseGroupMember(): DecodedGroupMember {
+function createBaseGroupMember(): GroupMember {
   return {
     group: "",
     memberId: "",
@@ -1827,7 +1775,7 @@ function createBaseGroupMember(): DecodedGroupMember {
   };
 }
 
-export const GroupMember: MessageFns<GroupMember, DecodedGroupMember> = {
+export const GroupMember: MessageFns<GroupMember> = {
   encode(message: GroupMember, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.group !== "") {
       writer.uint32(82).string(message.group);
@@ -1888,7 +1836,7 @@ export const GroupMember: MessageFns<GroupMember, DecodedGroupMember> = {
     if (message.sharesKeys !== undefined) {
       writer.uint32(488).bool(message.sharesKeys);
     }
-    for (const v of (message.endedJobs ?? [])) {
+    for (const v of message.endedJobs) {
       EndedJob.encode(v!, writer.uint32(498).fork()).join();
     }
     if (message.keepsReplay !== undefined) {
@@ -1897,7 +1845,7 @@ export const GroupMember: MessageFns<GroupMember, DecodedGroupMember> = {
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): DecodedGroupMember {
+  decode(input: BinaryReader | Uint8Array, length?: number): GroupMember {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -2074,10 +2022,10 @@ export const GroupMember: MessageFns<GroupMember, DecodedGroupMember> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<GroupMember>, I>>(base?: I): DecodedGroupMember {
+  create<I extends Exact<DeepPartial<GroupMember>, I>>(base?: I): GroupMember {
     return GroupMember.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<GroupMember>, I>>(object: I): DecodedGroupMember {
+  fromPartial<I extends Exact<DeepPartial<GroupMember>, I>>(object: I): GroupMember {
     const message = createBaseGroupMember();
     message.group = object.group ?? "";
     message.memberId = object.memberId ?? "";
@@ -2565,7 +2513,7 @@ export const KeptLog: MessageFns<KeptLog> = {
   },
 };
 
-function createBaseHeldLog(): DecodedHeldLog {
+function createBaseHeldLog(): HeldLog {
   return {
     logId: "",
     epoch: 0,
@@ -2586,7 +2534,7 @@ function createBaseHeldLog(): DecodedHeldLog {
   };
 }
 
-export const HeldLog: MessageFns<HeldLog, DecodedHeldLog> = {
+export const HeldLog: MessageFns<HeldLog> = {
   encode(message: HeldLog, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.logId !== "") {
       writer.uint32(82).string(message.logId);
@@ -2636,23 +2584,23 @@ export const HeldLog: MessageFns<HeldLog, DecodedHeldLog> = {
     if (message.wait !== undefined) {
       LogWait.encode(message.wait, writer.uint32(650).fork()).join();
     }
-    for (const v of (message.keptJobs ?? [])) {
+    for (const v of message.keptJobs) {
       KeptJob.encode(v!, writer.uint32(722).fork()).join();
     }
-    if ((message.settledNotes ?? []).length !== 0) {
+    if (message.settledNotes.length !== 0) {
       writer.uint32(730).fork();
-      for (const v of (message.settledNotes ?? [])) {
+      for (const v of message.settledNotes) {
         writer.uint32(v);
       }
       writer.join();
     }
-    for (const v of (message.retryErrors ?? [])) {
+    for (const v of message.retryErrors) {
       RetryError.encode(v!, writer.uint32(802).fork()).join();
     }
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): DecodedHeldLog {
+  decode(input: BinaryReader | Uint8Array, length?: number): HeldLog {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -2815,10 +2763,10 @@ export const HeldLog: MessageFns<HeldLog, DecodedHeldLog> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<HeldLog>, I>>(base?: I): DecodedHeldLog {
+  create<I extends Exact<DeepPartial<HeldLog>, I>>(base?: I): HeldLog {
     return HeldLog.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<HeldLog>, I>>(object: I): DecodedHeldLog {
+  fromPartial<I extends Exact<DeepPartial<HeldLog>, I>>(object: I): HeldLog {
     const message = createBaseHeldLog();
     message.logId = object.logId ?? "";
     message.epoch = object.epoch ?? 0;
@@ -3142,11 +3090,11 @@ export const LogWait: MessageFns<LogWait> = {
   },
 };
 
-function createBaseProgress(): DecodedProgress {
+function createBaseProgress(): Progress {
   return { sequence: 0, data: new Uint8Array(0), front: 0n, waiting: 0, counts: [], format: undefined };
 }
 
-export const Progress: MessageFns<Progress, DecodedProgress> = {
+export const Progress: MessageFns<Progress> = {
   encode(message: Progress, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.sequence !== 0) {
       writer.uint32(80).uint32(message.sequence);
@@ -3163,9 +3111,9 @@ export const Progress: MessageFns<Progress, DecodedProgress> = {
     if (message.waiting !== 0) {
       writer.uint32(104).uint32(message.waiting);
     }
-    if ((message.counts ?? []).length !== 0) {
+    if (message.counts.length !== 0) {
       writer.uint32(162).fork();
-      for (const v of (message.counts ?? [])) {
+      for (const v of message.counts) {
         writer.uint32(v);
       }
       writer.join();
@@ -3176,7 +3124,7 @@ export const Progress: MessageFns<Progress, DecodedProgress> = {
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): DecodedProgress {
+  decode(input: BinaryReader | Uint8Array, length?: number): Progress {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -3259,10 +3207,10 @@ export const Progress: MessageFns<Progress, DecodedProgress> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<Progress>, I>>(base?: I): DecodedProgress {
+  create<I extends Exact<DeepPartial<Progress>, I>>(base?: I): Progress {
     return Progress.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<Progress>, I>>(object: I): DecodedProgress {
+  fromPartial<I extends Exact<DeepPartial<Progress>, I>>(object: I): Progress {
     const message = createBaseProgress();
     message.sequence = object.sequence ?? 0;
     message.data = object.data ?? new Uint8Array(0);
@@ -4804,11 +4752,11 @@ export const AssignedReplay: MessageFns<AssignedReplay> = {
   },
 };
 
-function createBaseSyncStreamRequest(): DecodedSyncStreamRequest {
+function createBaseSyncStreamRequest(): SyncStreamRequest {
   return { members: [], cursors: [] };
 }
 
-export const SyncStreamRequest: MessageFns<SyncStreamRequest, DecodedSyncStreamRequest> = {
+export const SyncStreamRequest: MessageFns<SyncStreamRequest> = {
   encode(message: SyncStreamRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.members) {
       GroupMember.encode(v!, writer.uint32(82).fork()).join();
@@ -4819,7 +4767,7 @@ export const SyncStreamRequest: MessageFns<SyncStreamRequest, DecodedSyncStreamR
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): DecodedSyncStreamRequest {
+  decode(input: BinaryReader | Uint8Array, length?: number): SyncStreamRequest {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -4860,10 +4808,10 @@ export const SyncStreamRequest: MessageFns<SyncStreamRequest, DecodedSyncStreamR
     }
   },
 
-  create<I extends Exact<DeepPartial<SyncStreamRequest>, I>>(base?: I): DecodedSyncStreamRequest {
+  create<I extends Exact<DeepPartial<SyncStreamRequest>, I>>(base?: I): SyncStreamRequest {
     return SyncStreamRequest.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<SyncStreamRequest>, I>>(object: I): DecodedSyncStreamRequest {
+  fromPartial<I extends Exact<DeepPartial<SyncStreamRequest>, I>>(object: I): SyncStreamRequest {
     const message = createBaseSyncStreamRequest();
     message.members = object.members?.map((e) => GroupMember.fromPartial(e)) || [];
     message.cursors = object.cursors?.map((e) => MovedCursor.fromPartial(e)) || [];
@@ -6410,11 +6358,11 @@ export const DescribeGroupRequest: MessageFns<DescribeGroupRequest> = {
   },
 };
 
-function createBaseDescribeGroupResponse(): DecodedDescribeGroupResponse {
+function createBaseDescribeGroupResponse(): DescribeGroupResponse {
   return { group: undefined, members: [], logs: [], next: "", subscriptions: [], expires: undefined };
 }
 
-export const DescribeGroupResponse: MessageFns<DescribeGroupResponse, DecodedDescribeGroupResponse> = {
+export const DescribeGroupResponse: MessageFns<DescribeGroupResponse> = {
   encode(message: DescribeGroupResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.group !== undefined) {
       GroupSummary.encode(message.group, writer.uint32(82).fork()).join();
@@ -6428,7 +6376,7 @@ export const DescribeGroupResponse: MessageFns<DescribeGroupResponse, DecodedDes
     if (message.next !== "") {
       writer.uint32(106).string(message.next);
     }
-    for (const v of (message.subscriptions ?? [])) {
+    for (const v of message.subscriptions) {
       GroupSubscription.encode(v!, writer.uint32(402).fork()).join();
     }
     if (message.expires !== undefined) {
@@ -6437,7 +6385,7 @@ export const DescribeGroupResponse: MessageFns<DescribeGroupResponse, DecodedDes
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): DecodedDescribeGroupResponse {
+  decode(input: BinaryReader | Uint8Array, length?: number): DescribeGroupResponse {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -6510,10 +6458,10 @@ export const DescribeGroupResponse: MessageFns<DescribeGroupResponse, DecodedDes
     }
   },
 
-  create<I extends Exact<DeepPartial<DescribeGroupResponse>, I>>(base?: I): DecodedDescribeGroupResponse {
+  create<I extends Exact<DeepPartial<DescribeGroupResponse>, I>>(base?: I): DescribeGroupResponse {
     return DescribeGroupResponse.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<DescribeGroupResponse>, I>>(object: I): DecodedDescribeGroupResponse {
+  fromPartial<I extends Exact<DeepPartial<DescribeGroupResponse>, I>>(object: I): DescribeGroupResponse {
     const message = createBaseDescribeGroupResponse();
     message.group = (object.group !== undefined && object.group !== null)
       ? GroupSummary.fromPartial(object.group)
@@ -6733,7 +6681,7 @@ export const GroupMemberDescription: MessageFns<GroupMemberDescription> = {
   },
 };
 
-function createBaseGroupLog(): DecodedGroupLog {
+function createBaseGroupLog(): GroupLog {
   return {
     log: "",
     logId: "",
@@ -6766,7 +6714,7 @@ function createBaseGroupLog(): DecodedGroupLog {
   };
 }
 
-export const GroupLog: MessageFns<GroupLog, DecodedGroupLog> = {
+export const GroupLog: MessageFns<GroupLog> = {
   encode(message: GroupLog, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.log !== "") {
       writer.uint32(82).string(message.log);
@@ -6840,7 +6788,7 @@ export const GroupLog: MessageFns<GroupLog, DecodedGroupLog> = {
     if (message.metadata !== undefined) {
       writer.uint32(482).string(message.metadata);
     }
-    for (const v of (message.replayEnds ?? [])) {
+    for (const v of message.replayEnds) {
       ReplayEnd.encode(v!, writer.uint32(562).fork()).join();
     }
     if (message.isRepeating !== undefined) {
@@ -6879,7 +6827,7 @@ export const GroupLog: MessageFns<GroupLog, DecodedGroupLog> = {
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): DecodedGroupLog {
+  decode(input: BinaryReader | Uint8Array, length?: number): GroupLog {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -7128,10 +7076,10 @@ export const GroupLog: MessageFns<GroupLog, DecodedGroupLog> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<GroupLog>, I>>(base?: I): DecodedGroupLog {
+  create<I extends Exact<DeepPartial<GroupLog>, I>>(base?: I): GroupLog {
     return GroupLog.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<GroupLog>, I>>(object: I): DecodedGroupLog {
+  fromPartial<I extends Exact<DeepPartial<GroupLog>, I>>(object: I): GroupLog {
     const message = createBaseGroupLog();
     message.log = object.log ?? "";
     message.logId = object.logId ?? "";
@@ -8517,11 +8465,11 @@ export const SkipJobResponse: MessageFns<SkipJobResponse> = {
   },
 };
 
-function createBaseRestoreCursorsRequest(): DecodedRestoreCursorsRequest {
+function createBaseRestoreCursorsRequest(): RestoreCursorsRequest {
   return { group: "", cursors: [], isDryRun: false, expires: false };
 }
 
-export const RestoreCursorsRequest: MessageFns<RestoreCursorsRequest, DecodedRestoreCursorsRequest> = {
+export const RestoreCursorsRequest: MessageFns<RestoreCursorsRequest> = {
   encode(message: RestoreCursorsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.group !== "") {
       writer.uint32(82).string(message.group);
@@ -8538,7 +8486,7 @@ export const RestoreCursorsRequest: MessageFns<RestoreCursorsRequest, DecodedRes
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): DecodedRestoreCursorsRequest {
+  decode(input: BinaryReader | Uint8Array, length?: number): RestoreCursorsRequest {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -8595,10 +8543,10 @@ export const RestoreCursorsRequest: MessageFns<RestoreCursorsRequest, DecodedRes
     }
   },
 
-  create<I extends Exact<DeepPartial<RestoreCursorsRequest>, I>>(base?: I): DecodedRestoreCursorsRequest {
+  create<I extends Exact<DeepPartial<RestoreCursorsRequest>, I>>(base?: I): RestoreCursorsRequest {
     return RestoreCursorsRequest.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<RestoreCursorsRequest>, I>>(object: I): DecodedRestoreCursorsRequest {
+  fromPartial<I extends Exact<DeepPartial<RestoreCursorsRequest>, I>>(object: I): RestoreCursorsRequest {
     const message = createBaseRestoreCursorsRequest();
     message.group = object.group ?? "";
     message.cursors = object.cursors?.map((e) => RestoredCursor.fromPartial(e)) || [];
@@ -8608,7 +8556,7 @@ export const RestoreCursorsRequest: MessageFns<RestoreCursorsRequest, DecodedRes
   },
 };
 
-function createBaseRestoredCursor(): DecodedRestoredCursor {
+function createBaseRestoredCursor(): RestoredCursor {
   return {
     log: "",
     logId: "",
@@ -8621,7 +8569,7 @@ function createBaseRestoredCursor(): DecodedRestoredCursor {
   };
 }
 
-export const RestoredCursor: MessageFns<RestoredCursor, DecodedRestoredCursor> = {
+export const RestoredCursor: MessageFns<RestoredCursor> = {
   encode(message: RestoredCursor, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.log !== "") {
       writer.uint32(82).string(message.log);
@@ -8647,13 +8595,13 @@ export const RestoredCursor: MessageFns<RestoredCursor, DecodedRestoredCursor> =
     if (message.isRepeating !== undefined) {
       writer.uint32(128).bool(message.isRepeating);
     }
-    for (const v of (message.replays ?? [])) {
+    for (const v of message.replays) {
       RestoredReplay.encode(v!, writer.uint32(138).fork()).join();
     }
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): DecodedRestoredCursor {
+  decode(input: BinaryReader | Uint8Array, length?: number): RestoredCursor {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -8742,10 +8690,10 @@ export const RestoredCursor: MessageFns<RestoredCursor, DecodedRestoredCursor> =
     }
   },
 
-  create<I extends Exact<DeepPartial<RestoredCursor>, I>>(base?: I): DecodedRestoredCursor {
+  create<I extends Exact<DeepPartial<RestoredCursor>, I>>(base?: I): RestoredCursor {
     return RestoredCursor.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<RestoredCursor>, I>>(object: I): DecodedRestoredCursor {
+  fromPartial<I extends Exact<DeepPartial<RestoredCursor>, I>>(object: I): RestoredCursor {
     const message = createBaseRestoredCursor();
     message.log = object.log ?? "";
     message.logId = object.logId ?? "";
@@ -9308,7 +9256,6 @@ export const GroupsDefinition = {
      * an hour without use, or earlier if it has too many.
      */
     createTransactionalId: {
-      isAddedLater: true,
       name: "CreateTransactionalId",
       requestType: CreateTransactionalIdRequest as typeof CreateTransactionalIdRequest,
       requestStream: false,
@@ -9327,7 +9274,6 @@ export const GroupsDefinition = {
      * can commit. Returns UNKNOWN_PRODUCER for a forgotten id.
      */
     appendAtomically: {
-      isAddedLater: true,
       name: "AppendAtomically",
       requestType: AppendAtomicallyRequest as typeof AppendAtomicallyRequest,
       requestStream: false,
@@ -9398,7 +9344,6 @@ export const GroupsDefinition = {
      * Letters of former owners that are still on their way are refused from then on.
      */
     findDeadLetters: {
-      isAddedLater: true,
       name: "FindDeadLetters",
       requestType: FindDeadLettersRequest as typeof FindDeadLettersRequest,
       requestStream: false,
@@ -9412,7 +9357,6 @@ export const GroupsDefinition = {
     },
     /** Reads dead letters for a member that has their replay. It needs `consume` only for the source. */
     readDeadLetters: {
-      isAddedLater: true,
       name: "ReadDeadLetters",
       requestType: ReadDeadLettersRequest as typeof ReadDeadLettersRequest,
       requestStream: false,
@@ -9430,7 +9374,6 @@ export const GroupsDefinition = {
      * That needs `join` for `<group>.replay`, `consume` for the letters, and `produce` for the log.
      */
     replayDeadLetters: {
-      isAddedLater: true,
       name: "ReplayDeadLetters",
       requestType: ReplayDeadLettersRequest as typeof ReplayDeadLettersRequest,
       requestStream: false,
@@ -9489,7 +9432,6 @@ export const GroupsDefinition = {
      * it has already stay as they are. Needs the permissions of ResetGroup.
      */
     restoreCursors: {
-      isAddedLater: true,
       name: "RestoreCursors",
       requestType: RestoreCursorsRequest as typeof RestoreCursorsRequest,
       requestStream: false,
@@ -9516,7 +9458,6 @@ export const GroupsDefinition = {
     },
     /** Lists the records that wait for another attempt. Needs `describe`, `join` or `admin`. */
     listJobs: {
-      isAddedLater: true,
       name: "ListJobs",
       requestType: ListJobsRequest as typeof ListJobsRequest,
       requestStream: false,
@@ -9534,7 +9475,6 @@ export const GroupsDefinition = {
      * groups, and if a node or the owner runs an earlier release.
      */
     retryJob: {
-      isAddedLater: true,
       name: "RetryJob",
       requestType: RetryJobRequest as typeof RetryJobRequest,
       requestStream: false,
@@ -9548,7 +9488,6 @@ export const GroupsDefinition = {
     },
     /** As RetryJob, but the job becomes a dead letter without another attempt. */
     skipJob: {
-      isAddedLater: true,
       name: "SkipJob",
       requestType: SkipJobRequest as typeof SkipJobRequest,
       requestStream: false,
@@ -9565,7 +9504,6 @@ export const GroupsDefinition = {
      * group, and the list has only those for which the caller has `describe`, `join` or `admin`.
      */
     listTransactions: {
-      isAddedLater: true,
       name: "ListTransactions",
       requestType: ListTransactionsRequest as typeof ListTransactionsRequest,
       requestStream: false,
@@ -9583,7 +9521,6 @@ export const GroupsDefinition = {
      * repeated call may abort the next transaction of the id.
      */
     abortTransaction: {
-      isAddedLater: true,
       name: "AbortTransaction",
       requestType: AbortTransactionRequest as typeof AbortTransactionRequest,
       requestStream: false,
@@ -9611,9 +9548,9 @@ type KeysOfUnion<T> = T extends T ? keyof T : never;
 type Exact<P, I extends P> = P extends Builtin ? P
   : P & { [K in keyof P]: Exact<P[K], I[K]> } & { [K in Exclude<keyof I, KeysOfUnion<P>>]: never };
 
-interface MessageFns<T, Decoded = T> {
+interface MessageFns<T> {
   encode(message: T, writer?: BinaryWriter): BinaryWriter;
-  decode(input: BinaryReader | Uint8Array, length?: number): Decoded;
-  create<I extends Exact<DeepPartial<T>, I>>(base?: I): Decoded;
-  fromPartial<I extends Exact<DeepPartial<T>, I>>(object: I): Decoded;
+  decode(input: BinaryReader | Uint8Array, length?: number): T;
+  create<I extends Exact<DeepPartial<T>, I>>(base?: I): T;
+  fromPartial<I extends Exact<DeepPartial<T>, I>>(object: I): T;
 }

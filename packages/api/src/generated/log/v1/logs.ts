@@ -724,17 +724,11 @@ export interface CreateTokenRequest {
    * The consumer groups that a Kafka client may join with the token: up to 32 names, and prefixes
    * followed by `*`.
    */
-  groups?: string[] | undefined;
+  groups: string[];
   /**
    * The consumer groups that the token may administer, without any permission for the logs with
    * these names: up to 32 names, and prefixes followed by `*`. Earlier releases ignore it.
    */
-  adminGroups?: string[] | undefined;
-}
-
-/** {@link CreateTokenRequest} as it is received: with the fields that a sender may leave out. */
-export interface DecodedCreateTokenRequest extends CreateTokenRequest {
-  groups: string[];
   adminGroups: string[];
 }
 
@@ -744,11 +738,6 @@ export interface CreateTokenResponse {
   /** In milliseconds since 1970-01-01T00:00:00Z. */
   expireTimeMs: bigint;
   /** What the token is for, in the order of the request. Servers of earlier releases omit it. */
-  logs?: string[] | undefined;
-}
-
-/** {@link CreateTokenResponse} as it is received: with the fields that a sender may leave out. */
-export interface DecodedCreateTokenResponse extends CreateTokenResponse {
   logs: string[];
 }
 
@@ -773,11 +762,6 @@ export interface BeginRestoreRequest {
   force?: boolean | undefined;
 }
 
-/** {@link BeginRestoreRequest} as it is received: with the fields that a sender may leave out. */
-export interface DecodedBeginRestoreRequest extends BeginRestoreRequest {
-  logs: DecodedLogInBackup[];
-}
-
 export interface LogInBackup {
   /**
    * Only its settings, type, time to live and expiry time count, and of a partition also its number
@@ -792,12 +776,7 @@ export interface LogInBackup {
   /** Whether nothing can be appended to the log. */
   isClosed: boolean;
   /** Its dead-letter logs, at most 10. Ignored below protocol number 18. */
-  deadLetters?: LogInBackup[] | undefined;
-}
-
-/** {@link LogInBackup} as it is received: with the fields that a sender may leave out. */
-export interface DecodedLogInBackup extends LogInBackup {
-  deadLetters: DecodedLogInBackup[];
+  deadLetters: LogInBackup[];
 }
 
 export interface BeginRestoreResponse {
@@ -809,11 +788,6 @@ export interface BeginRestoreResponse {
    * The `dead_letters` of all logs, in their order. Fill them like the logs. Empty if they were
    * ignored.
    */
-  deadLetters?: HiddenLog[] | undefined;
-}
-
-/** {@link BeginRestoreResponse} as it is received: with the fields that a sender may leave out. */
-export interface DecodedBeginRestoreResponse extends BeginRestoreResponse {
   deadLetters: HiddenLog[];
 }
 
@@ -6344,11 +6318,11 @@ export const PurgePartitionedLogResponse: MessageFns<PurgePartitionedLogResponse
   },
 };
 
-function createBaseCreateTokenRequest(): DecodedCreateTokenRequest {
+function createBaseCreateTokenRequest(): CreateTokenRequest {
   return { logs: [], actions: [], ttlMs: 0n, groups: [], adminGroups: [] };
 }
 
-export const CreateTokenRequest: MessageFns<CreateTokenRequest, DecodedCreateTokenRequest> = {
+export const CreateTokenRequest: MessageFns<CreateTokenRequest> = {
   encode(message: CreateTokenRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.logs) {
       writer.uint32(82).string(v!);
@@ -6362,16 +6336,16 @@ export const CreateTokenRequest: MessageFns<CreateTokenRequest, DecodedCreateTok
       }
       writer.uint32(96).uint64(message.ttlMs);
     }
-    for (const v of (message.groups ?? [])) {
+    for (const v of message.groups) {
       writer.uint32(106).string(v!);
     }
-    for (const v of (message.adminGroups ?? [])) {
+    for (const v of message.adminGroups) {
       writer.uint32(114).string(v!);
     }
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): DecodedCreateTokenRequest {
+  decode(input: BinaryReader | Uint8Array, length?: number): CreateTokenRequest {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -6436,10 +6410,10 @@ export const CreateTokenRequest: MessageFns<CreateTokenRequest, DecodedCreateTok
     }
   },
 
-  create<I extends Exact<DeepPartial<CreateTokenRequest>, I>>(base?: I): DecodedCreateTokenRequest {
+  create<I extends Exact<DeepPartial<CreateTokenRequest>, I>>(base?: I): CreateTokenRequest {
     return CreateTokenRequest.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<CreateTokenRequest>, I>>(object: I): DecodedCreateTokenRequest {
+  fromPartial<I extends Exact<DeepPartial<CreateTokenRequest>, I>>(object: I): CreateTokenRequest {
     const message = createBaseCreateTokenRequest();
     message.logs = object.logs?.map((e) => e) || [];
     message.actions = object.actions?.map((e) => e) || [];
@@ -6450,11 +6424,11 @@ export const CreateTokenRequest: MessageFns<CreateTokenRequest, DecodedCreateTok
   },
 };
 
-function createBaseCreateTokenResponse(): DecodedCreateTokenResponse {
+function createBaseCreateTokenResponse(): CreateTokenResponse {
   return { token: "", expireTimeMs: 0n, logs: [] };
 }
 
-export const CreateTokenResponse: MessageFns<CreateTokenResponse, DecodedCreateTokenResponse> = {
+export const CreateTokenResponse: MessageFns<CreateTokenResponse> = {
   encode(message: CreateTokenResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.token !== "") {
       writer.uint32(82).string(message.token);
@@ -6465,13 +6439,13 @@ export const CreateTokenResponse: MessageFns<CreateTokenResponse, DecodedCreateT
       }
       writer.uint32(88).int64(message.expireTimeMs);
     }
-    for (const v of (message.logs ?? [])) {
+    for (const v of message.logs) {
       writer.uint32(98).string(v!);
     }
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): DecodedCreateTokenResponse {
+  decode(input: BinaryReader | Uint8Array, length?: number): CreateTokenResponse {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -6520,10 +6494,10 @@ export const CreateTokenResponse: MessageFns<CreateTokenResponse, DecodedCreateT
     }
   },
 
-  create<I extends Exact<DeepPartial<CreateTokenResponse>, I>>(base?: I): DecodedCreateTokenResponse {
+  create<I extends Exact<DeepPartial<CreateTokenResponse>, I>>(base?: I): CreateTokenResponse {
     return CreateTokenResponse.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<CreateTokenResponse>, I>>(object: I): DecodedCreateTokenResponse {
+  fromPartial<I extends Exact<DeepPartial<CreateTokenResponse>, I>>(object: I): CreateTokenResponse {
     const message = createBaseCreateTokenResponse();
     message.token = object.token ?? "";
     message.expireTimeMs = (object.expireTimeMs !== undefined && object.expireTimeMs !== null)
@@ -6534,7 +6508,7 @@ export const CreateTokenResponse: MessageFns<CreateTokenResponse, DecodedCreateT
   },
 };
 
-function createBaseBeginRestoreRequest(): DecodedBeginRestoreRequest {
+function createBaseBeginRestoreRequest(): BeginRestoreRequest {
   return {
     name: "",
     source: "",
@@ -6546,7 +6520,7 @@ function createBaseBeginRestoreRequest(): DecodedBeginRestoreRequest {
   };
 }
 
-export const BeginRestoreRequest: MessageFns<BeginRestoreRequest, DecodedBeginRestoreRequest> = {
+export const BeginRestoreRequest: MessageFns<BeginRestoreRequest> = {
   encode(message: BeginRestoreRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.name !== "") {
       writer.uint32(82).string(message.name);
@@ -6575,7 +6549,7 @@ export const BeginRestoreRequest: MessageFns<BeginRestoreRequest, DecodedBeginRe
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): DecodedBeginRestoreRequest {
+  decode(input: BinaryReader | Uint8Array, length?: number): BeginRestoreRequest {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -6656,10 +6630,10 @@ export const BeginRestoreRequest: MessageFns<BeginRestoreRequest, DecodedBeginRe
     }
   },
 
-  create<I extends Exact<DeepPartial<BeginRestoreRequest>, I>>(base?: I): DecodedBeginRestoreRequest {
+  create<I extends Exact<DeepPartial<BeginRestoreRequest>, I>>(base?: I): BeginRestoreRequest {
     return BeginRestoreRequest.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<BeginRestoreRequest>, I>>(object: I): DecodedBeginRestoreRequest {
+  fromPartial<I extends Exact<DeepPartial<BeginRestoreRequest>, I>>(object: I): BeginRestoreRequest {
     const message = createBaseBeginRestoreRequest();
     message.name = object.name ?? "";
     message.source = object.source ?? "";
@@ -6676,11 +6650,11 @@ export const BeginRestoreRequest: MessageFns<BeginRestoreRequest, DecodedBeginRe
   },
 };
 
-function createBaseLogInBackup(): DecodedLogInBackup {
+function createBaseLogInBackup(): LogInBackup {
   return { log: undefined, firstOffset: 0n, endOffset: 0n, lastAppendTimeMs: 0n, isClosed: false, deadLetters: [] };
 }
 
-export const LogInBackup: MessageFns<LogInBackup, DecodedLogInBackup> = {
+export const LogInBackup: MessageFns<LogInBackup> = {
   encode(message: LogInBackup, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.log !== undefined) {
       LogDescription.encode(message.log, writer.uint32(82).fork()).join();
@@ -6706,13 +6680,13 @@ export const LogInBackup: MessageFns<LogInBackup, DecodedLogInBackup> = {
     if (message.isClosed !== false) {
       writer.uint32(112).bool(message.isClosed);
     }
-    for (const v of (message.deadLetters ?? [])) {
+    for (const v of message.deadLetters) {
       LogInBackup.encode(v!, writer.uint32(122).fork()).join();
     }
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): DecodedLogInBackup {
+  decode(input: BinaryReader | Uint8Array, length?: number): LogInBackup {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -6785,10 +6759,10 @@ export const LogInBackup: MessageFns<LogInBackup, DecodedLogInBackup> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<LogInBackup>, I>>(base?: I): DecodedLogInBackup {
+  create<I extends Exact<DeepPartial<LogInBackup>, I>>(base?: I): LogInBackup {
     return LogInBackup.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<LogInBackup>, I>>(object: I): DecodedLogInBackup {
+  fromPartial<I extends Exact<DeepPartial<LogInBackup>, I>>(object: I): LogInBackup {
     const message = createBaseLogInBackup();
     message.log = (object.log !== undefined && object.log !== null)
       ? LogDescription.fromPartial(object.log)
@@ -6806,11 +6780,11 @@ export const LogInBackup: MessageFns<LogInBackup, DecodedLogInBackup> = {
   },
 };
 
-function createBaseBeginRestoreResponse(): DecodedBeginRestoreResponse {
+function createBaseBeginRestoreResponse(): BeginRestoreResponse {
   return { id: "", logIds: [], deadLetters: [] };
 }
 
-export const BeginRestoreResponse: MessageFns<BeginRestoreResponse, DecodedBeginRestoreResponse> = {
+export const BeginRestoreResponse: MessageFns<BeginRestoreResponse> = {
   encode(message: BeginRestoreResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.id !== "") {
       writer.uint32(82).string(message.id);
@@ -6818,13 +6792,13 @@ export const BeginRestoreResponse: MessageFns<BeginRestoreResponse, DecodedBegin
     for (const v of message.logIds) {
       writer.uint32(90).string(v!);
     }
-    for (const v of (message.deadLetters ?? [])) {
+    for (const v of message.deadLetters) {
       HiddenLog.encode(v!, writer.uint32(98).fork()).join();
     }
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): DecodedBeginRestoreResponse {
+  decode(input: BinaryReader | Uint8Array, length?: number): BeginRestoreResponse {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -6873,10 +6847,10 @@ export const BeginRestoreResponse: MessageFns<BeginRestoreResponse, DecodedBegin
     }
   },
 
-  create<I extends Exact<DeepPartial<BeginRestoreResponse>, I>>(base?: I): DecodedBeginRestoreResponse {
+  create<I extends Exact<DeepPartial<BeginRestoreResponse>, I>>(base?: I): BeginRestoreResponse {
     return BeginRestoreResponse.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<BeginRestoreResponse>, I>>(object: I): DecodedBeginRestoreResponse {
+  fromPartial<I extends Exact<DeepPartial<BeginRestoreResponse>, I>>(object: I): BeginRestoreResponse {
     const message = createBaseBeginRestoreResponse();
     message.id = object.id ?? "";
     message.logIds = object.logIds?.map((e) => e) || [];
@@ -7878,7 +7852,6 @@ export const LogsDefinition = {
      * keep only their own records.
      */
     purgeLog: {
-      isAddedLater: true,
       name: "PurgeLog",
       requestType: PurgeLogRequest as typeof PurgeLogRequest,
       requestStream: false,
@@ -7901,7 +7874,6 @@ export const LogsDefinition = {
      * that is not compacted.
      */
     compactLog: {
-      isAddedLater: true,
       name: "CompactLog",
       requestType: CompactLogRequest as typeof CompactLogRequest,
       requestStream: false,
@@ -7915,7 +7887,6 @@ export const LogsDefinition = {
      * If the partition has any, this also needs `consume`, because the answer tells which keys exist.
      */
     findStrayKeys: {
-      isAddedLater: true,
       name: "FindStrayKeys",
       requestType: FindStrayKeysRequest as typeof FindStrayKeysRequest,
       requestStream: false,
@@ -7929,7 +7900,6 @@ export const LogsDefinition = {
      * RESOURCE_EXHAUSTED if `max_bytes` is not enough for an answer.
      */
     findKey: {
-      isAddedLater: true,
       name: "FindKey",
       requestType: FindKeyRequest as typeof FindKeyRequest,
       requestStream: false,
@@ -7964,7 +7934,6 @@ export const LogsDefinition = {
      * that has grown also accepts its earlier counts: use the count of the response.
      */
     createPartitionedLog: {
-      isAddedLater: true,
       name: "CreatePartitionedLog",
       requestType: CreatePartitionedLogRequest as typeof CreatePartitionedLogRequest,
       requestStream: false,
@@ -7981,7 +7950,6 @@ export const LogsDefinition = {
      * records and settings. Needs `admin` for each, as do the calls that change a partitioned log.
      */
     adoptPartitions: {
-      isAddedLater: true,
       name: "AdoptPartitions",
       requestType: AdoptPartitionsRequest as typeof AdoptPartitionsRequest,
       requestStream: false,
@@ -7995,7 +7963,6 @@ export const LogsDefinition = {
     },
     /** Returns a partitioned log and its partitions. Needs any permission for one of them. */
     describePartitionedLog: {
-      isAddedLater: true,
       name: "DescribePartitionedLog",
       requestType: DescribePartitionedLogRequest as typeof DescribePartitionedLogRequest,
       requestStream: false,
@@ -8009,7 +7976,6 @@ export const LogsDefinition = {
     },
     /** Lists the partitioned logs of which the caller may use a partition, ordered by name. */
     listPartitionedLogs: {
-      isAddedLater: true,
       name: "ListPartitionedLogs",
       requestType: ListPartitionedLogsRequest as typeof ListPartitionedLogsRequest,
       requestStream: false,
@@ -8023,7 +7989,6 @@ export const LogsDefinition = {
     },
     /** As ChangeLog, for all partitions or none. */
     changePartitionedLog: {
-      isAddedLater: true,
       name: "ChangePartitionedLog",
       requestType: ChangePartitionedLogRequest as typeof ChangePartitionedLogRequest,
       requestStream: false,
@@ -8040,7 +8005,6 @@ export const LogsDefinition = {
      * for the new partitions, too.
      */
     growPartitionedLog: {
-      isAddedLater: true,
       name: "GrowPartitionedLog",
       requestType: GrowPartitionedLogRequest as typeof GrowPartitionedLogRequest,
       requestStream: false,
@@ -8057,7 +8021,6 @@ export const LogsDefinition = {
      * asks regularly, to find new ones. Needs any permission for one of them.
      */
     countPartitions: {
-      isAddedLater: true,
       name: "CountPartitions",
       requestType: CountPartitionsRequest as typeof CountPartitionsRequest,
       requestStream: false,
@@ -8071,7 +8034,6 @@ export const LogsDefinition = {
     },
     /** As DeleteLog, for all partitions or none. */
     deletePartitionedLog: {
-      isAddedLater: true,
       name: "DeletePartitionedLog",
       requestType: DeletePartitionedLogRequest as typeof DeletePartitionedLogRequest,
       requestStream: false,
@@ -8085,7 +8047,6 @@ export const LogsDefinition = {
     },
     /** As UndeleteLog, for the partitions that DeletePartitionedLog has deleted. */
     undeletePartitionedLog: {
-      isAddedLater: true,
       name: "UndeletePartitionedLog",
       requestType: UndeletePartitionedLogRequest as typeof UndeletePartitionedLogRequest,
       requestStream: false,
@@ -8099,7 +8060,6 @@ export const LogsDefinition = {
     },
     /** As PurgeLog, for all partitions or none. */
     purgePartitionedLog: {
-      isAddedLater: true,
       name: "PurgePartitionedLog",
       requestType: PurgePartitionedLogRequest as typeof PurgePartitionedLogRequest,
       requestStream: false,
@@ -8118,7 +8078,6 @@ export const LogsDefinition = {
      * ALREADY_EXISTS if a log has the name, or if a restore of another source is not finished.
      */
     beginRestore: {
-      isAddedLater: true,
       name: "BeginRestore",
       requestType: BeginRestoreRequest as typeof BeginRestoreRequest,
       requestStream: false,
@@ -8135,7 +8094,6 @@ export const LogsDefinition = {
      * are left out. For a dead-letter log, the permissions for its source count.
      */
     restoreRecords: {
-      isAddedLater: true,
       name: "RestoreRecords",
       requestType: RestoreRecordsRequest as typeof RestoreRecordsRequest,
       requestStream: false,
@@ -8152,7 +8110,6 @@ export const LogsDefinition = {
      * ALREADY_EXISTS if another log has taken the name.
      */
     finishRestore: {
-      isAddedLater: true,
       name: "FinishRestore",
       requestType: FinishRestoreRequest as typeof FinishRestoreRequest,
       requestStream: false,
@@ -8185,7 +8142,6 @@ export const LogsDefinition = {
      * the cluster, as do the next two methods.
      */
     setQuota: {
-      isAddedLater: true,
       name: "SetQuota",
       requestType: SetQuotaRequest as typeof SetQuotaRequest,
       requestStream: false,
@@ -8195,7 +8151,6 @@ export const LogsDefinition = {
     },
     /** Lists the quotas, and the subjects that they slow down. */
     listQuotas: {
-      isAddedLater: true,
       name: "ListQuotas",
       requestType: ListQuotasRequest as typeof ListQuotasRequest,
       requestStream: false,
@@ -8205,7 +8160,6 @@ export const LogsDefinition = {
     },
     /** Removes a quota. Succeeds if there is none. */
     deleteQuota: {
-      isAddedLater: true,
       name: "DeleteQuota",
       requestType: DeleteQuotaRequest as typeof DeleteQuotaRequest,
       requestStream: false,
@@ -8229,9 +8183,9 @@ type KeysOfUnion<T> = T extends T ? keyof T : never;
 type Exact<P, I extends P> = P extends Builtin ? P
   : P & { [K in keyof P]: Exact<P[K], I[K]> } & { [K in Exclude<keyof I, KeysOfUnion<P>>]: never };
 
-interface MessageFns<T, Decoded = T> {
+interface MessageFns<T> {
   encode(message: T, writer?: BinaryWriter): BinaryWriter;
-  decode(input: BinaryReader | Uint8Array, length?: number): Decoded;
-  create<I extends Exact<DeepPartial<T>, I>>(base?: I): Decoded;
-  fromPartial<I extends Exact<DeepPartial<T>, I>>(object: I): Decoded;
+  decode(input: BinaryReader | Uint8Array, length?: number): T;
+  create<I extends Exact<DeepPartial<T>, I>>(base?: I): T;
+  fromPartial<I extends Exact<DeepPartial<T>, I>>(object: I): T;
 }

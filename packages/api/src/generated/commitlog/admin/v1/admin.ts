@@ -71,7 +71,7 @@ export interface GetClusterStatusResponse {
    * older release than this node and, while the cluster can use a higher number, nodes that do not
    * answer.
    */
-  upgradeHeldBackBy?: string[] | undefined;
+  upgradeHeldBackBy: string[];
   /**
    * Maximum size of a record's value, in bytes. Key and headers may take up to 64 KiB more. Absent:
    * 1 MiB in total.
@@ -80,31 +80,31 @@ export interface GetClusterStatusResponse {
     | number
     | undefined;
   /** Whether the disk of this node is full. */
-  isDiskFull?: boolean | undefined;
+  isDiskFull: boolean;
   /**
    * Whether this node is the leader and refuses appends, because its own disk or those of a quorum
    * are full.
    */
-  isRefusingAppends?: boolean | undefined;
+  isRefusingAppends: boolean;
   /**
    * The key-value store of the cluster, which has the catalog of logs. Absent until this node has
    * its part of it.
    */
-  store?:
+  store:
     | StoreStatus
     | undefined;
   /**
    * Whether this node has not caught up with the leaders of its logs since its start, or waits
    * until its lost replicas are replaced.
    */
-  isCatchingUp?: boolean | undefined;
+  isCatchingUp: boolean;
   /**
    * Number of replicas that this node should run, but that fail repeatedly. Small logs that share a
    * Raft group count as one.
    */
-  unavailableReplicas?: number | undefined;
+  unavailableReplicas: number;
   /** What an operator must know about this node. */
-  alarms?: Alarm[] | undefined;
+  alarms: Alarm[];
   /**
    * Bytes in use on the file system of this node's data directory, also by other programs. This
    * field and the next are absent if the disk does not answer in time.
@@ -126,19 +126,6 @@ export interface GetClusterStatusResponse {
     | undefined;
   /** Present while this node knows a higher protocol number, which waits for FinalizeUpgrade. */
   pendingUpgrade?: PendingUpgrade | undefined;
-}
-
-/** {@link GetClusterStatusResponse} as it is received: with the fields that a sender may leave out. */
-export interface DecodedGetClusterStatusResponse extends GetClusterStatusResponse {
-  upgradeHeldBackBy: string[];
-  isDiskFull: boolean;
-  isRefusingAppends: boolean;
-  store:
-    | StoreStatus
-    | undefined;
-  isCatchingUp: boolean;
-  unavailableReplicas: number;
-  alarms: Alarm[];
 }
 
 export interface PendingUpgrade {
@@ -177,11 +164,6 @@ export interface ListMembersResponse {
   members: Member[];
 }
 
-/** {@link ListMembersResponse} as it is received: with the fields that a sender may leave out. */
-export interface DecodedListMembersResponse extends ListMembersResponse {
-  members: DecodedMember[];
-}
-
 export interface Member {
   nodeId: string;
   /** Id of its data directory. Empty if unknown. */
@@ -206,11 +188,6 @@ export interface Member {
    * The node runs with another data directory, so this member does not return. Its health is
    * `FAILED`.
    */
-  isDataLost?: boolean | undefined;
-}
-
-/** {@link Member} as it is received: with the fields that a sender may leave out. */
-export interface DecodedMember extends Member {
   isDataLost: boolean;
 }
 
@@ -220,11 +197,6 @@ export interface AddMemberRequest {
 
 export interface AddMemberResponse {
   member: Member | undefined;
-}
-
-/** {@link AddMemberResponse} as it is received: with the fields that a sender may leave out. */
-export interface DecodedAddMemberResponse extends AddMemberResponse {
-  member: DecodedMember | undefined;
 }
 
 export interface RemoveMemberRequest {
@@ -239,20 +211,14 @@ export interface RemoveMemberRequest {
 
 export interface RemoveMemberResponse {
   /** Number of logs whose records only the removed node has. They stop until it is added again. */
-  onlyCopies?: number | undefined;
+  onlyCopies: number;
   /** Names of these logs: at most 20. */
-  examples?: string[] | undefined;
+  examples: string[];
   /**
    * Number of logs that the node has not left yet, the catalog included. They may need its vote, so
    * repeat the call until this is 0 before you stop the node. Absent if the server does not know.
    */
   logsLeft?: number | undefined;
-}
-
-/** {@link RemoveMemberResponse} as it is received: with the fields that a sender may leave out. */
-export interface DecodedRemoveMemberResponse extends RemoveMemberResponse {
-  onlyCopies: number;
-  examples: string[];
 }
 
 export interface DrainNodeRequest {
@@ -295,7 +261,7 @@ export interface GetLogsHealthResponse {
    * Number of logs with fewer voters than the largest odd number that their settings and the
    * cluster's members, up or down, allow. Such a log may be stopped or fragile, too.
    */
-  underReplicated?: number | undefined;
+  underReplicated: number;
   /**
    * Number of logs that are stopped, fragile, under-replicated or unconfirmed. Absent: `stopped`
    * plus `fragile`.
@@ -307,9 +273,9 @@ export interface GetLogsHealthResponse {
    * Whether the leader of the catalog has not confirmed this server's copy, so that the numbers may
    * be too low.
    */
-  isOutdated?: boolean | undefined;
+  isOutdated: boolean;
   /** The nodes that store logs, also those that are down. */
-  nodes?: NodeReplicas[] | undefined;
+  nodes: NodeReplicas[];
   /**
    * Number of logs, including `default` and the catalog, whose nodes are up, but whose replicas no
    * leader has reported on.
@@ -319,13 +285,6 @@ export interface GetLogsHealthResponse {
     | undefined;
   /** The running nodes that have a voter which is not in sync. */
   outOfSync?: NodeList | undefined;
-}
-
-/** {@link GetLogsHealthResponse} as it is received: with the fields that a sender may leave out. */
-export interface DecodedGetLogsHealthResponse extends GetLogsHealthResponse {
-  underReplicated: number;
-  isOutdated: boolean;
-  nodes: NodeReplicas[];
 }
 
 export interface NodeReplicas {
@@ -557,7 +516,7 @@ export const GetClusterStatusRequest: MessageFns<GetClusterStatusRequest> = {
   },
 };
 
-function createBaseGetClusterStatusResponse(): DecodedGetClusterStatusResponse {
+function createBaseGetClusterStatusResponse(): GetClusterStatusResponse {
   return {
     clusterId: "",
     nodeId: "",
@@ -587,7 +546,7 @@ function createBaseGetClusterStatusResponse(): DecodedGetClusterStatusResponse {
   };
 }
 
-export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse, DecodedGetClusterStatusResponse> = {
+export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse> = {
   encode(message: GetClusterStatusResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.clusterId !== "") {
       writer.uint32(10).string(message.clusterId);
@@ -631,28 +590,28 @@ export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse, Deco
     if (message.protocol !== undefined) {
       writer.uint32(96).uint32(message.protocol);
     }
-    for (const v of (message.upgradeHeldBackBy ?? [])) {
+    for (const v of message.upgradeHeldBackBy) {
       writer.uint32(106).string(v!);
     }
     if (message.recordBytesMax !== undefined) {
       writer.uint32(112).uint32(message.recordBytesMax);
     }
-    if ((message.isDiskFull ?? false) !== false) {
-      writer.uint32(120).bool((message.isDiskFull ?? false));
+    if (message.isDiskFull !== false) {
+      writer.uint32(120).bool(message.isDiskFull);
     }
-    if ((message.isRefusingAppends ?? false) !== false) {
-      writer.uint32(128).bool((message.isRefusingAppends ?? false));
+    if (message.isRefusingAppends !== false) {
+      writer.uint32(128).bool(message.isRefusingAppends);
     }
     if (message.store !== undefined) {
       StoreStatus.encode(message.store, writer.uint32(138).fork()).join();
     }
-    if ((message.isCatchingUp ?? false) !== false) {
-      writer.uint32(144).bool((message.isCatchingUp ?? false));
+    if (message.isCatchingUp !== false) {
+      writer.uint32(144).bool(message.isCatchingUp);
     }
-    if ((message.unavailableReplicas ?? 0) !== 0) {
-      writer.uint32(152).uint32((message.unavailableReplicas ?? 0));
+    if (message.unavailableReplicas !== 0) {
+      writer.uint32(152).uint32(message.unavailableReplicas);
     }
-    for (const v of (message.alarms ?? [])) {
+    for (const v of message.alarms) {
       Alarm.encode(v!, writer.uint32(162).fork()).join();
     }
     if (message.diskUsedBytes !== undefined) {
@@ -679,7 +638,7 @@ export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse, Deco
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): DecodedGetClusterStatusResponse {
+  decode(input: BinaryReader | Uint8Array, length?: number): GetClusterStatusResponse {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -904,10 +863,10 @@ export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse, Deco
     }
   },
 
-  create<I extends Exact<DeepPartial<GetClusterStatusResponse>, I>>(base?: I): DecodedGetClusterStatusResponse {
+  create<I extends Exact<DeepPartial<GetClusterStatusResponse>, I>>(base?: I): GetClusterStatusResponse {
     return GetClusterStatusResponse.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<GetClusterStatusResponse>, I>>(object: I): DecodedGetClusterStatusResponse {
+  fromPartial<I extends Exact<DeepPartial<GetClusterStatusResponse>, I>>(object: I): GetClusterStatusResponse {
     const message = createBaseGetClusterStatusResponse();
     message.clusterId = object.clusterId ?? "";
     message.nodeId = object.nodeId ?? "";
@@ -1252,11 +1211,11 @@ export const ListMembersRequest: MessageFns<ListMembersRequest> = {
   },
 };
 
-function createBaseListMembersResponse(): DecodedListMembersResponse {
+function createBaseListMembersResponse(): ListMembersResponse {
   return { members: [] };
 }
 
-export const ListMembersResponse: MessageFns<ListMembersResponse, DecodedListMembersResponse> = {
+export const ListMembersResponse: MessageFns<ListMembersResponse> = {
   encode(message: ListMembersResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.members) {
       Member.encode(v!, writer.uint32(10).fork()).join();
@@ -1264,7 +1223,7 @@ export const ListMembersResponse: MessageFns<ListMembersResponse, DecodedListMem
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): DecodedListMembersResponse {
+  decode(input: BinaryReader | Uint8Array, length?: number): ListMembersResponse {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -1297,17 +1256,17 @@ export const ListMembersResponse: MessageFns<ListMembersResponse, DecodedListMem
     }
   },
 
-  create<I extends Exact<DeepPartial<ListMembersResponse>, I>>(base?: I): DecodedListMembersResponse {
+  create<I extends Exact<DeepPartial<ListMembersResponse>, I>>(base?: I): ListMembersResponse {
     return ListMembersResponse.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<ListMembersResponse>, I>>(object: I): DecodedListMembersResponse {
+  fromPartial<I extends Exact<DeepPartial<ListMembersResponse>, I>>(object: I): ListMembersResponse {
     const message = createBaseListMembersResponse();
     message.members = object.members?.map((e) => Member.fromPartial(e)) || [];
     return message;
   },
 };
 
-function createBaseMember(): DecodedMember {
+function createBaseMember(): Member {
   return {
     nodeId: "",
     storageId: "",
@@ -1321,7 +1280,7 @@ function createBaseMember(): DecodedMember {
   };
 }
 
-export const Member: MessageFns<Member, DecodedMember> = {
+export const Member: MessageFns<Member> = {
   encode(message: Member, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.nodeId !== "") {
       writer.uint32(10).string(message.nodeId);
@@ -1350,13 +1309,13 @@ export const Member: MessageFns<Member, DecodedMember> = {
     if (message.zone !== undefined) {
       writer.uint32(66).string(message.zone);
     }
-    if ((message.isDataLost ?? false) !== false) {
-      writer.uint32(72).bool((message.isDataLost ?? false));
+    if (message.isDataLost !== false) {
+      writer.uint32(72).bool(message.isDataLost);
     }
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): DecodedMember {
+  decode(input: BinaryReader | Uint8Array, length?: number): Member {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -1453,10 +1412,10 @@ export const Member: MessageFns<Member, DecodedMember> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<Member>, I>>(base?: I): DecodedMember {
+  create<I extends Exact<DeepPartial<Member>, I>>(base?: I): Member {
     return Member.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<Member>, I>>(object: I): DecodedMember {
+  fromPartial<I extends Exact<DeepPartial<Member>, I>>(object: I): Member {
     const message = createBaseMember();
     message.nodeId = object.nodeId ?? "";
     message.storageId = object.storageId ?? "";
@@ -1528,11 +1487,11 @@ export const AddMemberRequest: MessageFns<AddMemberRequest> = {
   },
 };
 
-function createBaseAddMemberResponse(): DecodedAddMemberResponse {
+function createBaseAddMemberResponse(): AddMemberResponse {
   return { member: undefined };
 }
 
-export const AddMemberResponse: MessageFns<AddMemberResponse, DecodedAddMemberResponse> = {
+export const AddMemberResponse: MessageFns<AddMemberResponse> = {
   encode(message: AddMemberResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.member !== undefined) {
       Member.encode(message.member, writer.uint32(10).fork()).join();
@@ -1540,7 +1499,7 @@ export const AddMemberResponse: MessageFns<AddMemberResponse, DecodedAddMemberRe
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): DecodedAddMemberResponse {
+  decode(input: BinaryReader | Uint8Array, length?: number): AddMemberResponse {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -1573,10 +1532,10 @@ export const AddMemberResponse: MessageFns<AddMemberResponse, DecodedAddMemberRe
     }
   },
 
-  create<I extends Exact<DeepPartial<AddMemberResponse>, I>>(base?: I): DecodedAddMemberResponse {
+  create<I extends Exact<DeepPartial<AddMemberResponse>, I>>(base?: I): AddMemberResponse {
     return AddMemberResponse.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<AddMemberResponse>, I>>(object: I): DecodedAddMemberResponse {
+  fromPartial<I extends Exact<DeepPartial<AddMemberResponse>, I>>(object: I): AddMemberResponse {
     const message = createBaseAddMemberResponse();
     message.member = (object.member !== undefined && object.member !== null)
       ? Member.fromPartial(object.member)
@@ -1652,16 +1611,16 @@ export const RemoveMemberRequest: MessageFns<RemoveMemberRequest> = {
   },
 };
 
-function createBaseRemoveMemberResponse(): DecodedRemoveMemberResponse {
+function createBaseRemoveMemberResponse(): RemoveMemberResponse {
   return { onlyCopies: 0, examples: [], logsLeft: undefined };
 }
 
-export const RemoveMemberResponse: MessageFns<RemoveMemberResponse, DecodedRemoveMemberResponse> = {
+export const RemoveMemberResponse: MessageFns<RemoveMemberResponse> = {
   encode(message: RemoveMemberResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if ((message.onlyCopies ?? 0) !== 0) {
-      writer.uint32(8).uint32((message.onlyCopies ?? 0));
+    if (message.onlyCopies !== 0) {
+      writer.uint32(8).uint32(message.onlyCopies);
     }
-    for (const v of (message.examples ?? [])) {
+    for (const v of message.examples) {
       writer.uint32(18).string(v!);
     }
     if (message.logsLeft !== undefined) {
@@ -1670,7 +1629,7 @@ export const RemoveMemberResponse: MessageFns<RemoveMemberResponse, DecodedRemov
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): DecodedRemoveMemberResponse {
+  decode(input: BinaryReader | Uint8Array, length?: number): RemoveMemberResponse {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -1719,10 +1678,10 @@ export const RemoveMemberResponse: MessageFns<RemoveMemberResponse, DecodedRemov
     }
   },
 
-  create<I extends Exact<DeepPartial<RemoveMemberResponse>, I>>(base?: I): DecodedRemoveMemberResponse {
+  create<I extends Exact<DeepPartial<RemoveMemberResponse>, I>>(base?: I): RemoveMemberResponse {
     return RemoveMemberResponse.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<RemoveMemberResponse>, I>>(object: I): DecodedRemoveMemberResponse {
+  fromPartial<I extends Exact<DeepPartial<RemoveMemberResponse>, I>>(object: I): RemoveMemberResponse {
     const message = createBaseRemoveMemberResponse();
     message.onlyCopies = object.onlyCopies ?? 0;
     message.examples = object.examples?.map((e) => e) || [];
@@ -1944,7 +1903,7 @@ export const GetLogsHealthRequest: MessageFns<GetLogsHealthRequest> = {
   },
 };
 
-function createBaseGetLogsHealthResponse(): DecodedGetLogsHealthResponse {
+function createBaseGetLogsHealthResponse(): GetLogsHealthResponse {
   return {
     logs: 0,
     stopped: 0,
@@ -1959,7 +1918,7 @@ function createBaseGetLogsHealthResponse(): DecodedGetLogsHealthResponse {
   };
 }
 
-export const GetLogsHealthResponse: MessageFns<GetLogsHealthResponse, DecodedGetLogsHealthResponse> = {
+export const GetLogsHealthResponse: MessageFns<GetLogsHealthResponse> = {
   encode(message: GetLogsHealthResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.logs !== 0) {
       writer.uint32(8).uint32(message.logs);
@@ -1973,16 +1932,16 @@ export const GetLogsHealthResponse: MessageFns<GetLogsHealthResponse, DecodedGet
     for (const v of message.examples) {
       writer.uint32(34).string(v!);
     }
-    if ((message.underReplicated ?? 0) !== 0) {
-      writer.uint32(40).uint32((message.underReplicated ?? 0));
+    if (message.underReplicated !== 0) {
+      writer.uint32(40).uint32(message.underReplicated);
     }
     if (message.atRisk !== undefined) {
       writer.uint32(48).uint32(message.atRisk);
     }
-    if ((message.isOutdated ?? false) !== false) {
-      writer.uint32(56).bool((message.isOutdated ?? false));
+    if (message.isOutdated !== false) {
+      writer.uint32(56).bool(message.isOutdated);
     }
-    for (const v of (message.nodes ?? [])) {
+    for (const v of message.nodes) {
       NodeReplicas.encode(v!, writer.uint32(66).fork()).join();
     }
     if (message.unconfirmed !== undefined) {
@@ -1994,7 +1953,7 @@ export const GetLogsHealthResponse: MessageFns<GetLogsHealthResponse, DecodedGet
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): DecodedGetLogsHealthResponse {
+  decode(input: BinaryReader | Uint8Array, length?: number): GetLogsHealthResponse {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -2099,10 +2058,10 @@ export const GetLogsHealthResponse: MessageFns<GetLogsHealthResponse, DecodedGet
     }
   },
 
-  create<I extends Exact<DeepPartial<GetLogsHealthResponse>, I>>(base?: I): DecodedGetLogsHealthResponse {
+  create<I extends Exact<DeepPartial<GetLogsHealthResponse>, I>>(base?: I): GetLogsHealthResponse {
     return GetLogsHealthResponse.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<GetLogsHealthResponse>, I>>(object: I): DecodedGetLogsHealthResponse {
+  fromPartial<I extends Exact<DeepPartial<GetLogsHealthResponse>, I>>(object: I): GetLogsHealthResponse {
     const message = createBaseGetLogsHealthResponse();
     message.logs = object.logs ?? 0;
     message.stopped = object.stopped ?? 0;
@@ -3794,7 +3753,6 @@ export const AdminServiceDefinition = {
      * until it is removed.
      */
     drainNode: {
-      isAddedLater: true,
       name: "DrainNode",
       requestType: DrainNodeRequest as typeof DrainNodeRequest,
       requestStream: false,
@@ -3804,7 +3762,6 @@ export const AdminServiceDefinition = {
     },
     /** Summarises the logs besides `default`, as this server sees them. */
     getLogsHealth: {
-      isAddedLater: true,
       name: "GetLogsHealth",
       requestType: GetLogsHealthRequest as typeof GetLogsHealthRequest,
       requestStream: false,
@@ -3826,7 +3783,6 @@ export const AdminServiceDefinition = {
      * every node can store records over 1 MiB. Stored records stay readable.
      */
     setRecordLimit: {
-      isAddedLater: true,
       name: "SetRecordLimit",
       requestType: SetRecordLimitRequest as typeof SetRecordLimitRequest,
       requestStream: false,
@@ -3836,7 +3792,6 @@ export const AdminServiceDefinition = {
     },
     /** Changes how many nodes vote. They change one after the other, after the call has returned. */
     setTargetVoters: {
-      isAddedLater: true,
       name: "SetTargetVoters",
       requestType: SetTargetVotersRequest as typeof SetTargetVotersRequest,
       requestStream: false,
@@ -3850,7 +3805,6 @@ export const AdminServiceDefinition = {
      * FAILED_PRECONDITION while a node runs an older release than another, or does not answer.
      */
     finalizeUpgrade: {
-      isAddedLater: true,
       name: "FinalizeUpgrade",
       requestType: FinalizeUpgradeRequest as typeof FinalizeUpgradeRequest,
       requestStream: false,
@@ -3937,9 +3891,9 @@ type KeysOfUnion<T> = T extends T ? keyof T : never;
 type Exact<P, I extends P> = P extends Builtin ? P
   : P & { [K in keyof P]: Exact<P[K], I[K]> } & { [K in Exclude<keyof I, KeysOfUnion<P>>]: never };
 
-interface MessageFns<T, Decoded = T> {
+interface MessageFns<T> {
   encode(message: T, writer?: BinaryWriter): BinaryWriter;
-  decode(input: BinaryReader | Uint8Array, length?: number): Decoded;
-  create<I extends Exact<DeepPartial<T>, I>>(base?: I): Decoded;
-  fromPartial<I extends Exact<DeepPartial<T>, I>>(object: I): Decoded;
+  decode(input: BinaryReader | Uint8Array, length?: number): T;
+  create<I extends Exact<DeepPartial<T>, I>>(base?: I): T;
+  fromPartial<I extends Exact<DeepPartial<T>, I>>(object: I): T;
 }

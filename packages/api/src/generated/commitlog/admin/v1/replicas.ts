@@ -1600,7 +1600,6 @@ export const ReplicasServiceDefinition = {
      * Deletions of trimmed and purged records then resume. Can be repeated.
      */
     claimArchive: {
-      isAddedLater: true,
       name: "ClaimArchive",
       requestType: ClaimArchiveRequest as typeof ClaimArchiveRequest,
       requestStream: false,

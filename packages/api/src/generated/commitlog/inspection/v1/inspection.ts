@@ -2035,7 +2035,6 @@ export const InspectionServiceDefinition = {
      * previous one of the same node, and ends after 10 s.
      */
     claimSpace: {
-      isAddedLater: true,
       name: "ClaimSpace",
       requestType: ClaimSpaceRequest as typeof ClaimSpaceRequest,
       requestStream: false,
@@ -2045,7 +2044,6 @@ export const InspectionServiceDefinition = {
     },
     /** Tells which replicas are in sync in the Raft groups that this node leads. Wakes no group. */
     listLedGroups: {
-      isAddedLater: true,
       name: "ListLedGroups",
       requestType: ListLedGroupsRequest as typeof ListLedGroupsRequest,
       requestStream: false,
@@ -2055,7 +2053,6 @@ export const InspectionServiceDefinition = {
     },
     /** Returns the sizes of this node's replicas of some logs. Wakes no group. */
     getLogSizes: {
-      isAddedLater: true,
       name: "GetLogSizes",
       requestType: GetLogSizesRequest as typeof GetLogSizesRequest,
       requestStream: false,
@@ -2065,7 +2062,6 @@ export const InspectionServiceDefinition = {
     },
     /** Lists the subjects that this node has slowed down in the last 10 seconds. */
     listThrottled: {
-      isAddedLater: true,
       name: "ListThrottled",
       requestType: ListThrottledRequest as typeof ListThrottledRequest,
       requestStream: false,
@@ -2075,7 +2071,6 @@ export const InspectionServiceDefinition = {
     },
     /** Checks that this node can list, write, read and delete in the same bucket as the caller. */
     checkBucket: {
-      isAddedLater: true,
       name: "CheckBucket",
       requestType: CheckBucketRequest as typeof CheckBucketRequest,
       requestStream: false,
@@ -2085,7 +2080,6 @@ export const InspectionServiceDefinition = {
     },
     /** Checks that the bucket has the objects that this node's replica of a log names. */
     checkArchive: {
-      isAddedLater: true,
       name: "CheckArchive",
       requestType: CheckArchiveRequest as typeof CheckArchiveRequest,
       requestStream: false,

@@ -1332,7 +1332,6 @@ export const RequestServiceDefinition = {
     },
     /** Finds a record by its own time. Needs protocol number 15. */
     findTime: {
-      isAddedLater: true,
       name: "FindTime",
       requestType: FindTimeRequest as typeof FindTimeRequest,
       requestStream: false,
@@ -1342,7 +1341,6 @@ export const RequestServiceDefinition = {
     },
     /** Seals a deleted log in its Raft group. Needs protocol number 12. */
     seal: {
-      isAddedLater: true,
       name: "Seal",
       requestType: SealRequest as typeof SealRequest,
       requestStream: false,
@@ -1352,7 +1350,6 @@ export const RequestServiceDefinition = {
     },
     /** Appends markers of transactions. The responses come in any order. Needs protocol number 17. */
     mark: {
-      isAddedLater: true,
       name: "Mark",
       requestType: MarkRequest as typeof MarkRequest,
       requestStream: true,

@@ -1271,7 +1271,6 @@ export const SystemServiceDefinition = {
     },
     /** Reads one key, with every change that was answered before the call. */
     get: {
-      isAddedLater: true,
       name: "Get",
       requestType: GetRequest as typeof GetRequest,
       requestStream: false,
