@@ -5,19 +5,22 @@ packages:
   - deploy
   - scripts
 # Otherwise a pnpm of another version tries to download itself, and fails where there is no network.
-managePackageManagerVersions: false
 pmOnFail: ignore
 strictDepBuilds: true
 allowBuilds:
   esbuild: true
   "@bufbuild/buf": true
+  pnpm: true
   protobufjs: false
 # Versions of the tools that most packages use.
 catalog:
-  fast-check: 4.10.2
-  tsup: 8.5.1
-  tsx: 4.23.15
-  vitest: 4.1.12
+  fast-check: 5.0.1
+  tsup: 9.0.0
+  tsx: 4.23.18
+  vitest: 5.1.2
+overrides:
+  # The conformance tests of Durable Streams must register with the Vitest that runs them.
+  "@durable-streams/server-conformance-tests>vitest": "catalog:"
 # The root's scripts use the tools of `scripts`.
 publicHoistPattern:
   - "@arethetypeswrong/cli"
@@ -35,5 +38,9 @@ publicHoistPattern:
   - "turbo"
   - "vite"
   - "vitest"
-# A clone that was installed with other patterns is installed again, also without a terminal.
-confirmModulesPurge: false
+# pnpm otherwise refuses a release during its first day.
+minimumReleaseAgeExclude:
+  - zod@4.7.4
+permissions:
+  "@durable-streams/client":
+    skills: false

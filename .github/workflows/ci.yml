@@ -26,7 +26,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v4
         with:
-          node-version: "20.20"
+          node-version: "26"
       - run: npm run -s setup
       - id: list
         run: echo "packages=$(node scripts/ci/affected.mjs "$BASE")" >> "$GITHUB_OUTPUT"
@@ -50,7 +50,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v4
         with:
-          node-version: "20.20"
+          node-version: "26"
       - run: npm run ci:package ${{ matrix.package }}
 
   system:
@@ -64,5 +64,5 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v4
         with:
-          node-version: "20.20"
+          node-version: "26"
       - run: .ci/run

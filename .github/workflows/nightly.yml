@@ -25,7 +25,6 @@ jobs:
           - { name: deploy, run: "pnpm test:deploy" }
           - { name: install, run: "pnpm test:install" }
           - { name: release, run: "pnpm release:publish --dry-run" }
-          - { name: newest, run: "pnpm test:node 26 packages/runtime/ packages/api/ packages/auth/ packages/http/" }
           - { name: crash, run: "pnpm --filter @commitlog/log test:crash" }
           - { name: clusters, run: "pnpm sim cluster --seeds 100" }
           - { name: housekeeping, run: "pnpm sim housekeeping --seeds 100" }
@@ -46,7 +45,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v4
         with:
-          node-version: "20.20"
+          node-version: "26"
       # The runner already has a JDK, Maven, Go and Python, which the Kafka clients need.
       # The scenario `bucket` and the soak test install their S3 server with micromamba.
       - uses: mamba-org/setup-micromamba@v2

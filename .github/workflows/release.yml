@@ -25,7 +25,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v4
         with:
-          node-version: "20.20"
+          node-version: "26"
       - run: npm run -s setup
       - uses: changesets/action@v1
         id: changesets

@@ -8,7 +8,7 @@ export default defineConfig({
     components: 'src/components.ts',
   },
   format: 'esm',
-  target: 'node20',
+  target: 'node26',
   sourcemap: true,
   clean: true,
 });

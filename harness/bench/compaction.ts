@@ -165,7 +165,7 @@ async function loadTable(sdk: Commitlog, last: Uint32Array): Promise<number> {
 /** Waits until no replica grows or shrinks any more, and returns the size of the largest. */
 async function settledBytes(cluster: ProcessCluster, quietMs: number): Promise<number> {
   const sizes = (): Promise<number[]> => Promise.all(cluster.nodes.map(({ name }) => bytesOf(cluster.dataDir(name))));
-  for (let before = await sizes(); ; ) {
+  for (let before = await sizes(); ;) {
     await sleep(quietMs);
     const now = await sizes();
     if (now.every((bytes, at) => bytes === before[at])) return Math.max(...now);

@@ -130,7 +130,7 @@ export class RecordedLoad extends Load {
     // A reader that is overtaken could not go on.
     while ([...this.#readTo.values()].some((next) => next < end)) await sleep(retryMs);
     for (const node of this.#cluster.running) {
-      for (let next = this.#from; next < end; ) {
+      for (let next = this.#from; next < end;) {
         const client = this.#cluster.client(node, logV1.LogDefinition);
         const from = { $case: 'offset' as const, value: BigInt(next) };
         const read = client.read({ log: '', from, follow: false, responseBytesMax: 0, consistency: 0 });

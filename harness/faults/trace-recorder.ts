@@ -64,7 +64,7 @@ export class TraceRecorder {
     }
   }
 
-  async #record(body: ReadableStream<Uint8Array>): Promise<void> {
+  async #record(body: ReadableStream<Uint8Array<ArrayBuffer>>): Promise<void> {
     let hello: Hello | undefined;
     let last: string | undefined;
     try {
@@ -99,7 +99,7 @@ interface ServerSentEvent {
 /**
  * Parses a stream of server-sent events (HTML standard, section 9.2) with one line of data each.
  */
-async function* serverSentEvents(body: ReadableStream<Uint8Array>): AsyncGenerator<ServerSentEvent> {
+async function* serverSentEvents(body: ReadableStream<Uint8Array<ArrayBuffer>>): AsyncGenerator<ServerSentEvent> {
   let rest = '';
   for await (const text of body.pipeThrough(new TextDecoderStream())) {
     const blocks = (rest + text).split('\n\n');

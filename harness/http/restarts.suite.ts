@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runConformanceTests } from '@durable-streams/server-conformance-tests';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe } from 'vitest';
 import type { ProcessCluster } from '../cluster/process-cluster.js';
 import { killAndRestart, launchHttp, urlsOf } from './nodes.js';

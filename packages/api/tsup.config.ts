@@ -3,7 +3,7 @@ import { defineConfig } from 'tsup';
 export default defineConfig({
   entry: { index: 'src/index.ts', client: 'src/client.ts', peer: 'src/peer.ts' },
   format: 'esm',
-  target: 'node20',
+  target: 'node26',
   sourcemap: true,
   clean: true,
 });

@@ -1,3 +1,3 @@
 import { defineConfig } from 'tsup';
 
-export default defineConfig({ entry: ['src/index.ts'], format: 'esm', target: 'node20', sourcemap: true, clean: true });
+export default defineConfig({ entry: ['src/index.ts'], format: 'esm', target: 'node26', sourcemap: true, clean: true });

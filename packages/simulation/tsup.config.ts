@@ -9,7 +9,7 @@ export default defineConfig({
     main: 'src/main.ts',
   },
   format: 'esm',
-  target: 'node20',
+  target: 'node26',
   sourcemap: true,
   clean: true,
 });

@@ -5,7 +5,7 @@ import { viewerModule } from '../../scripts/build/viewers.mjs';
 export default defineConfig({
   entry: ['src/index.ts'],
   format: 'esm',
-  target: 'node20',
+  target: 'node26',
   sourcemap: true,
   clean: true,
   external: ['#viewer'],

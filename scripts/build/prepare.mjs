@@ -44,8 +44,13 @@ const files = {
   'policies/policy': 'packages/auth/policies/policy.csv',
 };
 
-/** A statement for the bundle. It explains why an unsupported Node.js cannot load it. */
-const requireNode = `if (!process.getBuiltinModule) throw new Error('commitlog: expected Node.js ${engines.node}, found ' + process.versions.node + ': upgrade Node.js');`;
+/**
+ * A module that refuses an older Node.js. The SDK loads it with its first CommonJS dependency,
+ * instead of failing in a later call. Bun and Deno report versions whose bugs they do not have.
+ */
+const nodeVersionCheck = `const rankOf = (version) => version.split('.').reduce((rank, part) => rank * 1000 + parseInt(part, 10), 0);
+const [oldest, found] = ['${engines.node.replace('>=', '')}', process.versions.node];
+if (!process.versions.bun && !process.versions.deno && rankOf(found) < rankOf(oldest)) throw new Error('commitlog: expected Node.js ' + oldest + ' or newer, found ' + found + ': upgrade Node.js');`;
 
 /**
  * The file that `require` loads. Node.js and bundlers can require the ES module, so a program that
@@ -84,12 +89,19 @@ async function buildPrograms() {
     lineLimit: 200,
     format: 'esm',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     alias: sources,
     // grpc-js needs the last one only for services that this package does not use.
     external: [...Object.keys(peerDependencies), '@grpc/proto-loader'],
     loader: { '.txt': 'copy', '.conf': 'copy', '.csv': 'copy' },
     plugins: [
+      {
+        name: 'node-version-check',
+        setup(build) {
+          build.onResolve({ filter: /^node-version-check$/ }, ({ path }) => ({ path, namespace: 'check' }));
+          build.onLoad({ filter: /./, namespace: 'check' }, () => ({ contents: nodeVersionCheck }));
+        },
+      },
       {
         // CommonJS dependencies require modules that an ES module can only import.
         name: 'required-by-commonjs',
@@ -103,7 +115,7 @@ async function buildPrograms() {
             const name = JSON.stringify(path);
             return {
               contents: isBuiltin(path)
-                ? `${requireNode} module.exports = process.getBuiltinModule(${name});`
+                ? `require('node-version-check'); module.exports = process.getBuiltinModule(${name});`
                 : `export * from ${name};`,
             };
           });
@@ -118,16 +130,6 @@ async function buildPrograms() {
             const found = await build.resolve(path, { kind, resolveDir, pluginData: 'nested' });
             return { ...found, path: found.path.replace(`${sep}dist-cjs${sep}`, `${sep}dist-es${sep}`) };
           });
-        },
-      },
-      {
-        // Where `crc32` is missing, its import would fail before any statement can say why.
-        name: 'zlib',
-        setup(build) {
-          build.onResolve({ filter: /^node:zlib$/ }, ({ path }) => ({ path, namespace: 'zlib' }));
-          build.onLoad({ filter: /./, namespace: 'zlib' }, () => ({
-            contents: `${requireNode} export const { crc32, deflateSync, gunzipSync, inflateSync } = process.getBuiltinModule('node:zlib');`,
-          }));
         },
       },
       {
@@ -169,7 +171,7 @@ async function buildCommonJs() {
     lineLimit: 200,
     format: 'cjs',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     // Jest needs a flag for `import()`.
     supported: { 'dynamic-import': false },
     define: { 'import.meta.url': 'importMetaUrl' },
@@ -229,7 +231,7 @@ async function buildTypes() {
   const [{ rollup }, { dts }, { default: ts }] = await Promise.all([
     import('rollup'),
     import('rollup-plugin-dts'),
-    import('typescript'),
+    import('@typescript/typescript6'),
   ]);
   const paths = Object.fromEntries(Object.entries(sources).map(([name, source]) => [name, [source]]));
   const bundle = await rollup({

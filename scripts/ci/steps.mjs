@@ -5,7 +5,7 @@ import { testFiles } from '../test-runner/tiers.mjs';
 import { root } from '../workspace.mjs';
 
 /** The first step installs it. npx would add seconds to each step. */
-const pnpm = 'node_modules/.bin/pnpm -s';
+const pnpm = 'node_modules/.bin/pnpm --silent';
 const suiteOf = (/** @type {string} */ name) => `${pnpm} --filter ${name} --fail-if-no-match`;
 
 /**
@@ -141,22 +141,6 @@ const installChecks = [
 /** @type {Verdict} */
 const everyWayWorked = (report) => installChecks.every((name) => report[name]?.ok === true);
 
-/**
- * Path prefixes, by package, of the tests that use the sockets, TLS or files of Node.js most
- * directly. The tests of the apps take too long to run twice, so the demo runs the agent, the SDK
- * and the command line on the newest version.
- */
-const testedOnNewest = {
-  runtime: ['node/'],
-  api: ['grpc/calls', 'grpc/client-tls', 'grpc/http2-server', 'grpc/internals', 'grpc/tls-handshake-error'],
-  auth: ['grpc/'],
-  http: ['http2', 'pipelining', 'tls'],
-};
-const pathsOnNewest = Object.entries(testedOnNewest).flatMap(([name, prefixes]) =>
-  prefixes.map((prefix) => `packages/${name}/test/${prefix}`),
-);
-const newestNode = 26;
-
 const withIntegrationTests = testFiles('integration').map((path) => basename(path.split('/test/')[0] ?? ''));
 
 /** @type {Step[]} */
@@ -166,16 +150,9 @@ const testsAndBuild = [
   {
     name: 'integration',
     what: 'the tests that need sockets, processes, a browser or time',
-    // The npm scripts of this step and the next would run the setup again.
+    // The npm script of this step would run the setup again.
     command: `${installChromium} node scripts/test-runner/main.mjs --tier integration`,
     tested: withIntegrationTests,
-    judged: 'tests',
-  },
-  {
-    name: 'newest',
-    what: 'runs the tests that depend most on Node.js on its newest supported version',
-    command: `node scripts/test-runner/node-version.mjs ${newestNode} ${pathsOnNewest.join(' ')}`,
-    tested: Object.keys(testedOnNewest),
     judged: 'tests',
   },
   { name: 'build', what: 'JavaScript and declarations', command: `${pnpm} build`, judged: 'exit' },
@@ -273,12 +250,6 @@ const afterBuild = [
     judged: everyWayWorked,
   },
   { name: 'demo', of: 'cli', what: 'the demo, from the command line', command: 'npm run demo', judged: 'exit' },
-  {
-    name: `demo-${newestNode}`,
-    what: 'the demo on the newest supported version of Node.js',
-    command: `npx -y --package=node@${newestNode} -- node dist/lib/main.js demo`,
-    judged: 'exit',
-  },
 ];
 
 /**

@@ -65,7 +65,7 @@ export function checkTestRunners(installed) {
   const [, example] = /```js\n(.*?)```/s.exec(readFileSync(join(installed, 'docs/kafka.md'), 'utf8')) ?? [];
   assert(example !== undefined, 'expected an example in docs/kafka.md');
   const folder = makeFolder('testRunners', { 'package.json': '{}', 'orders.test.mjs': example });
-  run(folder, 'npm', 'install', tarball(), 'kafkajs@2.2.4', 'vitest@4.1.12', jest);
+  run(folder, 'npm', 'install', tarball(), 'kafkajs@2.2.4', 'vitest@5.1.2', jest);
   run(folder, 'npx', 'vitest', 'run');
 
   writeFileSync(join(folder, 'orders.test.mjs'), example.replace("'vitest'", "'@jest/globals'"));

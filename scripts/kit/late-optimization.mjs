@@ -5,7 +5,4 @@
  *
  * @type {string}
  */
-export const lateOptimization =
-  Number.parseInt(process.versions.node, 10) < 22
-    ? '--interrupt-budget=540000'
-    : '--invocation-count-for-turbofan=24000';
+export const lateOptimization = '--invocation-count-for-turbofan=24000';

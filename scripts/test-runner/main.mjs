@@ -40,7 +40,7 @@ function argumentsOf() {
 }
 
 const { paths, tier, seed } = argumentsOf();
-const env = { ...process.env, COMMITLOG_SEED: `${seed}`, TEST_NODE_VERSION: process.version, TEST_TIER: tier };
+const env = { ...process.env, COMMITLOG_SEED: `${seed}`, TEST_TIER: tier };
 
 /**
  * Runs projects of `all-tests.config.ts`.

@@ -8,7 +8,7 @@ import 'node:child_process';
 import 'node:dgram';
 import 'node:os';
 import fs from 'node:fs';
-import { register, syncBuiltinESMExports } from 'node:module';
+import { registerHooks, syncBuiltinESMExports } from 'node:module';
 
 /** @type {Map<number, { path: string, isWritable: boolean }>} by descriptor */
 const opened = new Map();
@@ -80,6 +80,5 @@ for (const owner of [fs, fs.promises]) {
 for (const name of ['rename', 'link']) wrap(fs.promises, name, (real, ...paths) => real(...paths.map(onThisSystem)));
 syncBuiltinESMExports();
 
-const hook = "export const resolve = (name, _, next) => next(name === 'node:path' ? 'node:path/win32' : name)";
-register(`data:text/javascript,${encodeURIComponent(hook)}`);
+registerHooks({ resolve: (name, context, next) => next(name === 'node:path' ? 'node:path/win32' : name, context) });
 Object.defineProperty(process, 'platform', { value: 'win32' });

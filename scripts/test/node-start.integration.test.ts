@@ -1,4 +1,6 @@
-import { build } from 'esbuild';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { build, transform } from 'esbuild';
 import { expect, it } from 'vitest';
 import { root } from '../workspace.mjs';
 
@@ -40,3 +42,20 @@ it('a node starts without the large libraries that only some nodes need, and wit
     'apps/cli/src/commands/agent.ts',
   ]);
 });
+
+it.each(['apps/cli/src/main.ts', 'apps/agent/src/main.ts'])(
+  '%s reaches its version check on Node.js 18',
+  async (main) => {
+    const loaded = await loadedBy(main);
+    expect(loaded).toContain('apps/agent/src/node/node-version.ts');
+    // An import of a name that an older Node.js lacks is a syntax error, too.
+    expect(loaded.filter((file) => !file.endsWith('.ts')).sort()).toEqual(
+      ['node:fs', 'node:perf_hooks', 'node:v8'].filter((name) => loaded.includes(name)),
+    );
+    for (const file of loaded.filter((each) => each.endsWith('.ts'))) {
+      const compiledFor = async (target: string) =>
+        (await transform(readFileSync(join(root, file), 'utf8'), { loader: 'ts', target })).code;
+      expect(await compiledFor('node18')).toBe(await compiledFor('node26'));
+    }
+  },
+);

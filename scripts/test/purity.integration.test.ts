@@ -1,3 +1,4 @@
+import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { root } from '../workspace.mjs';
@@ -20,6 +21,7 @@ function lint(tree: PlantedTree): { readonly exitCode: number | null; readonly f
 const imports = 'eslint(no-restricted-imports)';
 const globals = 'eslint(no-restricted-globals)';
 const properties = 'eslint(no-restricted-properties)';
+const bareImport = 'purity(no-bare-import)';
 const clock = 'purity(no-clock-reading)';
 
 /** Modules of Node that are pure in some of their functions, or in all of them. */
@@ -27,13 +29,17 @@ const pureModules = ['assert', 'assert/strict', 'buffer', 'crypto', 'events', 'p
 
 const worldlyModules = [
   'fs,fs/promises,net,dgram,tls,http,https,http2,dns,dns/promises,os,tty,child_process,worker_threads,cluster',
-  'timers,timers/promises,readline,readline/promises,perf_hooks,process,module,vm,v8,inspector,repl,stream,url,wasi',
+  'timers,timers/promises,readline,readline/promises,perf_hooks,process,module,vm,v8,ffi,sqlite,inspector,repl,stream,url,wasi',
 ].flatMap((names) => names.split(','));
 
 /** One line of source for every way to reach the world, and the rule that must catch it. */
 const violations: ReadonlyArray<readonly [source: string, rule: string]> = [
-  ...worldlyModules.map((name) => [`import 'node:${name}';`, imports] as const),
-  ...[...worldlyModules, ...pureModules].map((name) => [`import '${name}';`, imports] as const),
+  ...worldlyModules.map((name) => [`import * as world from 'node:${name}';`, imports] as const),
+  ...worldlyModules.map((name) => [`import 'node:${name}';`, bareImport] as const),
+  [`import { performance } from 'node:perf_hooks';`, imports],
+  ...[...worldlyModules, ...pureModules]
+    .filter((name) => isBuiltin(name))
+    .map((name) => [`import '${name}';`, imports] as const),
   [`import fs from 'node:fs';`, imports],
   [`import * as fs from 'node:fs';`, imports],
   [`import { readFileSync } from 'node:fs';`, imports],
@@ -75,6 +81,7 @@ const violations: ReadonlyArray<readonly [source: string, rule: string]> = [
   ['export const now = Date.now();', properties],
   [`export const now = Date['now']();`, properties],
   ['export const { now } = Date;', properties],
+  ['export const now = Temporal.Now.instant();', properties],
   ['export const number = Math.random();', properties],
   ['export const signal = AbortSignal.timeout(1);', properties],
   ['Atomics.wait(new Int32Array(1), 0, 0, 1);', properties],

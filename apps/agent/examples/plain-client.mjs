@@ -107,7 +107,7 @@ while (!producer) {
   producer = await call(leader, 'OpenProducer', {}).catch(() => sleep(100));
   if (!producer) leader = await findLeader();
 }
-for (let next = 0; next < Number(count); ) {
+for (let next = 0; next < Number(count);) {
   const unanswered = [];
   for (; unanswered.length < 8 && next < Number(count); next += 1)
     unanswered.push(encodeBatch(Buffer.from(`record ${next}`), producer, next));

@@ -220,7 +220,7 @@ export class LogUser {
   async #takeName(): Promise<void> {
     const { name } = this.log;
     this.log.hasLostName = true;
-    for (let isForced = false; ; ) {
+    for (let isForced = false; ;) {
       const request = logsV1.CreateLogRequest.fromPartial({ log: name, force: isForced });
       const answer = await this.#ask(async ({ node }) => (await node.logsService.createLog(request, contextOf())).log!);
       if (typeof answer === 'object' && 'id' in answer) {
@@ -284,7 +284,7 @@ export class LogUser {
     isMade: (found: CatalogLog | undefined) => boolean,
     change: (logs: Logs) => unknown,
   ): Promise<CatalogLog | undefined> {
-    for (let isAnswered = false; ; ) {
+    for (let isAnswered = false; ;) {
       const found = await this.#read();
       if (isMade(found)) return found;
       if (isAnswered) this.log.world.violated('changes last', `the catalog has ${JSON.stringify(found)}`);

@@ -63,7 +63,7 @@ export function remoteLog(init: RemoteLogInit, node: SimulatedNode): ServedLog {
         throwAsLog,
       );
       const [offset, time] = [Number(baseOffset), Number(appendTimeMs)];
-      return { baseOffset: offset, offset, term: Number(term), appendTime: time, time, isDuplicate };
+      return { baseOffset: offset, term: Number(term), appendTime: time, isDuplicate };
     },
     appendRequest: (batch) => post(init, batch, node).catch(throwAsLog),
     async *read({ from, follow = false, linearizable, maxBytes = 0 }) {

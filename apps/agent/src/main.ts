@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 import { checkNodeVersion, restartWithEngineOptions, runProgram } from './node/program.js';
 
-restartWithEngineOptions();
 checkNodeVersion();
+restartWithEngineOptions();
 process.exitCode = await runProgram(process.argv.slice(2));

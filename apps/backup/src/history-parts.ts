@@ -47,7 +47,7 @@ const earlyMax = 256;
 /** @param entries the intact entries of the replica, which also has those of other compactions */
 export function historyOfReplica({ parts, ...history }: StoredHistory, entries: AsyncIterable<Buffer>): CopiedHistory {
   const intact = async function* (): AsyncGenerator<HistoryPart> {
-    for (let done = 0; done < parts.length; ) done += yield* firstParts(parts.slice(done), entries);
+    for (let done = 0; done < parts.length;) done += yield* firstParts(parts.slice(done), entries);
     // Between two steps of a compaction, the last records of a history may be removed ones.
     const firstOffset = parts.at(-1)?.nextOffset ?? 0;
     if (firstOffset < history.endOffset) yield { firstOffset, nextOffset: history.endOffset, batches: [] };

@@ -5,7 +5,7 @@ import { type Commitlog, connect } from '@commitlog/client';
 import { appendTimeOf, isStub, records } from '@commitlog/record';
 import type { Files } from '@commitlog/runtime';
 import { nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { type BackupPlace, BucketPlace, backUp, DirectoryPlace, listPoints, verifyBackup } from '../src/index.js';
 import { planRestore } from '../src/restore/restore-plan.js';
@@ -139,7 +139,7 @@ async function stateOfPoint(place: BackupPlace, atMs: number): Promise<State> {
 
 it.each(['directory', 'bucket'])('each listed point of a %s restores what the cluster had at its run', async (kind) => {
   const seen = { points: 0, kills: 0, forgotten: 0 };
-  const property = fc.asyncProperty(steps, async (all) => {
+  const property = fc.property(steps, async (all) => {
     for await (const { name: log } of client.logs.list()) if (log !== 'default') await client.logs.delete(log);
     await client.groups.delete('readers').catch(() => {});
     const { time, open } = await killableBackup(kind);

@@ -58,13 +58,7 @@ export class CommandError extends Error {
 }
 
 export type ExpectedError =
-  | CommandError
-  | BackupError
-  | LogError
-  | AuthError
-  | ApiError
-  | TlsMaterialError
-  | CommitlogError;
+  CommandError | BackupError | LogError | AuthError | ApiError | TlsMaterialError | CommitlogError;
 
 /** Whether to print this error as one line. Any other error is a bug in this program. */
 export function isExpected(error: unknown): error is ExpectedError {

@@ -75,7 +75,7 @@ export async function readBytes(
 /** Reads a file whose size is 0: an empty one, or a pipe or device, whose size is not known. */
 async function readUnsized(file: OpenFile, path: string, bytesMax: number): Promise<Buffer> {
   const chunks: Buffer[] = [];
-  for (let size = 0; ; ) {
+  for (let size = 0; ;) {
     const chunk = Buffer.alloc(chunkBytes);
     const bytes = await file.read(chunk, size);
     size += bytes;

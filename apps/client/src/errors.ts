@@ -13,8 +13,7 @@ export type AppendOutcome = 'not-applied' | 'unknown';
  * `damaged`: an object is missing or damaged, and `continueAt` is the offset after its records.
  */
 export type ArchiveProblem =
-  | { readonly problem: 'unavailable' }
-  | { readonly problem: 'damaged'; readonly continueAt: number };
+  { readonly problem: 'unavailable' } | { readonly problem: 'damaged'; readonly continueAt: number };
 
 /** The values behind an error. */
 export interface CommitlogErrorValues {

@@ -123,7 +123,7 @@ async function run(
   const latencies = new Latencies();
   let answered = 0;
   const repeat = async (connection: HttpConnection, at: number): Promise<void> => {
-    for (let startMs = performance.now(); startMs - beganMs < measuredMs; ) {
+    for (let startMs = performance.now(); startMs - beganMs < measuredMs;) {
       await connection.send(request(at));
       const endMs = performance.now();
       if (startMs >= beganMs) {

@@ -39,7 +39,7 @@ export const etcd: Peer = {
           }),
       },
       async read(records) {
-        for (let found = 0; found < records; ) {
+        for (let found = 0; found < records;) {
           const range = { key: keyOf(found), range_end: keyOf(records), limit: pageRecords };
           const { kvs } = await call<{ readonly kvs: readonly object[] }>(client, 'KV', 'Range', range);
           if (kvs.length === 0) throw new Error(`expected to read ${records} records, got ${found}`);

@@ -27,7 +27,9 @@ export const kafkaClients: Scenario = {
 };
 
 async function kill({ cluster, disturb }: Stage, node: NodeProcess): Promise<void> {
-  await disturb(async () => void (await cluster.signal(node, 'SIGKILL')));
+  await disturb(async () => {
+    await cluster.signal(node, 'SIGKILL');
+  });
   await cluster.start(node);
 }
 

@@ -5,7 +5,9 @@ export const killFollower: Scenario = {
   cycles: 20,
   cycle: async ({ cluster, disturb }) => {
     const follower = await followerOf(cluster);
-    await disturb(async () => void (await cluster.signal(follower, 'SIGKILL')));
+    await disturb(async () => {
+      await cluster.signal(follower, 'SIGKILL');
+    });
     await cluster.start(follower);
   },
 };

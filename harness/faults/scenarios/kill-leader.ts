@@ -6,7 +6,9 @@ export const killLeader: Scenario = {
   isSdk: true,
   cycle: async ({ cluster, disturb }) => {
     const leader = await cluster.leader(3);
-    await disturb(async () => void (await cluster.signal(leader, 'SIGKILL')));
+    await disturb(async () => {
+      await cluster.signal(leader, 'SIGKILL');
+    });
     await cluster.start(leader);
   },
 };

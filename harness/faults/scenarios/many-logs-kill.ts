@@ -8,7 +8,9 @@ export const manyLogsKill: Scenario = {
   isSdk: true,
   cycle: async ({ cluster, manyLogs, disturbAppends }) => {
     const node = await manyLogs!.busiestLeader();
-    await disturbAppends(async () => void (await cluster.signal(node, 'SIGKILL')));
+    await disturbAppends(async () => {
+      await cluster.signal(node, 'SIGKILL');
+    });
     await cluster.start(node);
   },
 };

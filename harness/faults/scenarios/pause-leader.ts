@@ -7,7 +7,9 @@ export const pauseLeader: Scenario = {
   isSdk: true,
   cycle: async ({ cluster, disturb }) => {
     const leader = await cluster.leader(3);
-    await disturb(async () => void (await cluster.signal(leader, 'SIGSTOP')));
+    await disturb(async () => {
+      await cluster.signal(leader, 'SIGSTOP');
+    });
     await pause();
     await cluster.signal(leader, 'SIGCONT');
   },

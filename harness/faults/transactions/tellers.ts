@@ -43,7 +43,7 @@ export async function transferBySdk(client: Commitlog<string>, bank: Bank): Prom
  * its producer again, as an application of kafkajs must. Never rejects.
  */
 export async function transferByKafka(kafka: kafkajs.Kafka, name: string, bank: Bank): Promise<void> {
-  for (let abandoned = 0; !bank.isClosed; ) {
+  for (let abandoned = 0; !bank.isClosed;) {
     const transactionalId = `${name}-${abandoned}`;
     const producer = kafka.producer({ transactionalId, transactionTimeout: kafkaTimeoutMs, maxInFlightRequests: 1 });
     try {

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import type { PeerCertificate } from 'node:tls';
 import { ApiChannel, ApiServer, ClientTls, type Principal, pemFiles, ServerCredentials } from '@commitlog/api';
 import { membershipV1 } from '@commitlog/api/peer';
 
@@ -7,9 +8,10 @@ const [ca, chain, key] = ['ca.crt', 'server.crt', 'server.key'].map((name) => re
 const credentials = ServerCredentials.createSsl(ca!, [{ cert_chain: chain!, private_key: key! }], true);
 const nodes: Record<string, Principal> = { n2: { kind: 'node', cluster: 'shop', nodeId: 'n2' } };
 const authenticator = {
-  authenticate: ({ subject: { CN: subject } }: { subject: { CN: string } }) => ({
-    principal: nodes[subject] ?? ({ kind: 'client', subject } as const),
-  }),
+  authenticate: ({ subject: { CN: subject } }: PeerCertificate) =>
+    typeof subject === 'string'
+      ? { principal: nodes[subject] ?? ({ kind: 'client', subject } as const) }
+      : { refused: 'expected one common name' },
 };
 const authorizer = { isAllowed: () => false, onChange: () => () => {} };
 const components = { credentials, security: { authenticator, authorizer }, onDefect: console.error };

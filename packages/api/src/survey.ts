@@ -54,7 +54,7 @@ export async function surveyCluster(
   const withRole = (wanted: Role): VoterStanding[] =>
     members
       .filter(({ role }) => role === wanted)
-      .map(({ nodeId, health, isDataLost = false }) => ({
+      .map(({ nodeId, health, isDataLost }) => ({
         ...{ nodeId, isDataLost, isDiskFull: answers.get(nodeId)?.isDiskFull === true },
         health: health === Health.ALIVE && isSilent(nodeId) ? 'suspect' : healthName(health),
       }));

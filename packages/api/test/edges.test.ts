@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ApiError, defaultLog, isLogName, requireInteger, requireLogName, requireOffset } from '../src/index.js';
 
@@ -36,8 +36,8 @@ describe('requireLogName', () => {
     },
   );
 
-  it('accepts only parts that are valid file names on every system', () => {
-    fc.assert(
+  it('accepts only parts that are valid file names on every system', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 200 }), (name) => {
         const isPlain = /^(?!.*\.\.)\w[\w.-]{0,248}(\/[\w-][\w.-]{0,248})*$/.test(name);
         expect(isLogName(name)).toBe(isPlain);
@@ -54,8 +54,8 @@ describe('requireLogName', () => {
 });
 
 describe('64-bit numbers of requests', () => {
-  it('are converted exactly, or refused', () => {
-    fc.assert(
+  it('are converted exactly, or refused', async () => {
+    await fc.assert(
       fc.property(fc.bigInt(-(2n ** 64n), 2n ** 64n), (value) => {
         const isSafe = value >= 0n && value <= BigInt(Number.MAX_SAFE_INTEGER);
         expect(outcomeOf(() => BigInt(requireOffset(value)))).toBe(isSafe ? value : 'INVALID_OFFSET');

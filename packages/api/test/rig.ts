@@ -194,7 +194,7 @@ export const testAuthenticator: Authenticator = {
   authenticate(certificate: PeerCertificate) {
     const uri = /URI:spiffe:\/\/([^/]+)\/node\/([\w-]+)/.exec(certificate.subjectaltname ?? '');
     if (uri !== null) return { principal: { kind: 'node', cluster: uri[1]!, nodeId: uri[2]! } };
-    const subject = certificate.subject.CN;
+    const subject = `${certificate.subject.CN}`;
     return subject === 'unnamed' ? { refused: 'it has no name' } : { principal: { kind: 'client', subject } };
   },
 };

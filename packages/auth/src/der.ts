@@ -31,7 +31,7 @@ const lengthBytesMax = 4;
  * @throws Error for an element that is cut short, or whose length is not encoded as DER requires
  */
 export function* derElements(der: Buffer): Generator<DerElement, void> {
-  for (let at = 0; at < der.length; ) {
+  for (let at = 0; at < der.length;) {
     const element = elementAt(der, at);
     yield element;
     at += element.whole.length;

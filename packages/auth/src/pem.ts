@@ -3,7 +3,7 @@ import { AuthError, wordsOf } from './errors.js';
 
 /** The blocks of a text with one label (RFC 7468), and the text around them. */
 export interface PemParts {
-  readonly blocks: readonly Buffer[];
+  readonly blocks: readonly Buffer<ArrayBuffer>[];
   readonly besides: readonly string[];
   /**
    * Number of blocks that begin. Greater than the number of blocks if one is incomplete or contains
@@ -14,7 +14,7 @@ export interface PemParts {
 
 export function pemParts(text: string, label: string): PemParts {
   const [begin, end] = [`-----BEGIN ${label}-----`, `-----END ${label}-----`];
-  const blocks: Buffer[] = [];
+  const blocks: Buffer<ArrayBuffer>[] = [];
   const besides: string[] = [];
   let begun = 0;
   let behind = 0;

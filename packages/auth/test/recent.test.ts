@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Recent } from '../src/recent.js';
 
 describe('the cache', () => {
-  it('returns correct values, and holds at most twice its limit', () => {
-    fc.assert(
+  it('returns correct values, and holds at most twice its limit', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 8 }), fc.array(fc.nat(30)), (countMax, keys) => {
         const recent = new Recent<number>(countMax);
         for (const key of keys) {

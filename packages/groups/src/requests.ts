@@ -126,7 +126,7 @@ export function requireHeld({ held, takesNotes }: groupsV1.GroupMember): readonl
 }
 
 /** @throws ApiError `INVALID_REQUEST`, `INVALID_OFFSET` */
-export function requireEndedJobs({ endedJobs = [] }: groupsV1.GroupMember): readonly EndedJob[] {
+export function requireEndedJobs({ endedJobs }: groupsV1.GroupMember): readonly EndedJob[] {
   if (endedJobs.length > keptJobsMax) {
     throw invalid('ended_jobs', `expected at most ${keptJobsMax} jobs, got ${endedJobs.length}: use several calls`);
   }

@@ -32,7 +32,7 @@ export class TestMember {
 
   /** Sends requests until it has released what it must, and for 300 ms while it waits for logs. */
   async sync({ ask, pause } = this.#server): Promise<groupsV1.MemberState> {
-    for (let waits = 0; ; ) {
+    for (let waits = 0; ;) {
       const held = [...this.held.values()].map(({ id, epoch, cursor }) => heldLog(id, epoch, cursor));
       const state = await ask({ ...this.request, held: [...held, ...this.#released] });
       this.#released = [];

@@ -40,7 +40,7 @@ export async function appendByRoute(
 ): Promise<AppendResult> {
   let append = routedAppend(given, partition);
   const way = wayOf(append, former, partition);
-  for (let expected = 0, moves = 0; ; ) {
+  for (let expected = 0, moves = 0; ;) {
     try {
       const result = await appendTo(way.shift()!, append);
       if (result.outcome === 'gap') expected = Math.max(expected, result.expected);

@@ -7,7 +7,6 @@ import type { TlsIdentity } from '../src/index.js';
 export async function selfSigned(): Promise<TlsIdentity & { readonly certificate: string }> {
   const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
   const keys = await webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
-  x509.cryptoProvider.set(webcrypto as unknown as Parameters<typeof x509.cryptoProvider.set>[0]);
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
     name: 'CN=test',
     signingAlgorithm: algorithm,

@@ -178,7 +178,7 @@ async function snapshotPause(): Promise<number> {
   };
   const tookMs: number[] = [];
   const probe = async (): Promise<void> => {
-    for (let lastMs = 0; !isOver(); ) {
+    for (let lastMs = 0; !isOver();) {
       const startedMs = performance.now();
       await leader.put('key', value);
       // The put before counts too, because the first file is noticed late.

@@ -207,7 +207,7 @@ export class History {
   }
 
   async #observe(node: string, store: KvStore): Promise<void> {
-    for (let next = (await store.range({ consistency: 'serializable', limit: 1 })).revision + 1; ; ) {
+    for (let next = (await store.range({ consistency: 'serializable', limit: 1 })).revision + 1; ;) {
       try {
         for await (const change of store.watch({ from: next })) {
           this.#applied(node, change, next);

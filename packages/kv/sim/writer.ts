@@ -35,7 +35,7 @@ export class Writer extends Client {
   async #use(session: number): Promise<void> {
     const { world } = this;
     let open: Open[] = [];
-    for (let sequence = 1; ; ) {
+    for (let sequence = 1; ;) {
       for (; !world.isHealed && open.length < world.plan.window; sequence += 1) {
         open.push({ write: this.#begin(), sequence, tries: 0 });
       }

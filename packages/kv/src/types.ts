@@ -15,8 +15,7 @@ export interface KeyValue {
  * exist. `value`: it exists and has this value.
  */
 export type Condition =
-  | { readonly key: string; readonly modRevision: number }
-  | { readonly key: string; readonly value: Uint8Array };
+  { readonly key: string; readonly modRevision: number } | { readonly key: string; readonly value: Uint8Array };
 
 export type Operation =
   | { readonly kind: 'get'; readonly key: string }

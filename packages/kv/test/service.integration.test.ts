@@ -146,7 +146,9 @@ test('appends once under load, while 20 leaders are killed and connections are c
   const progress = (count: number): Promise<void> =>
     new Promise((resolve) => {
       const goal = appended + count;
-      onAppended = () => void (appended >= goal && resolve());
+      onAppended = () => {
+        if (appended >= goal) resolve();
+      };
     });
   const clients = Array.from({ length: 3 }, () => new ServiceClient(urls));
   const working = Promise.all(clients.map((client, at) => work(client, `client-${at}`)));

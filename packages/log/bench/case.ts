@@ -54,5 +54,5 @@ if (process.argv[1] === fileURLToPath(import.meta.url)) {
     case 'large':
       send({ result: await benchLargeLog(dir, job.bytes, rounds, (done) => send({ done })) });
   }
-  process.disconnect();
+  process.disconnect?.();
 }

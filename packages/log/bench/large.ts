@@ -58,7 +58,7 @@ async function append(
   const template = encodeBatch(Array.from({ length: 100 }, () => ({ value: Buffer.alloc(256, 'commitlog ') })));
   const inFlight = Array.from({ length: 32 }, () => Buffer.from(template));
   let [settledMb, peakMb] = [0, 0];
-  for (let written = 0; written < bytes - settings.segmentBytes / 2; ) {
+  for (let written = 0; written < bytes - settings.segmentBytes / 2;) {
     await Promise.all(
       inFlight.map(async (batch) => {
         template.copy(batch, 0, 0, headerBytes);

@@ -84,7 +84,7 @@ export async function difference(log: Log, state: LogState, allCheckpoints = tru
 async function contentDifference(log: Log, state: LogState): Promise<string | undefined> {
   const expected = state.batches.slice(log.firstOnDisk.index - state.base.index);
   let index = log.firstOnDisk.index + 1;
-  for (let next = { index }; next.index <= log.tail.index; ) {
+  for (let next = { index }; next.index <= log.tail.index;) {
     let bytes: Buffer;
     try {
       ({ bytes, next } = await log.read({ from: next, maxBytes: 64 * 1024 }));

@@ -231,7 +231,7 @@ export class Workload {
   async #wait(): Promise<void> {
     this.#disk.label = 'save how far it is synced';
     this.#clock.advance(1500);
-    for (let before = -1; before !== this.#disk.operationCount; ) {
+    for (let before = -1; before !== this.#disk.operationCount;) {
       before = this.#disk.operationCount;
       for (let turn = 0; turn < 20; turn += 1) await Promise.resolve();
     }

@@ -14,14 +14,7 @@ export const names = {
 } as const;
 
 export type FileKind =
-  | 'manifest'
-  | 'synced'
-  | 'hard-state'
-  | 'segment'
-  | 'sparse-index'
-  | 'checkpoint'
-  | 'draft'
-  | 'lock';
+  'manifest' | 'synced' | 'hard-state' | 'segment' | 'sparse-index' | 'checkpoint' | 'draft' | 'lock';
 
 /**
  * Identifies a file by its name. Returns its kind and the two numbers in the name, or `undefined`

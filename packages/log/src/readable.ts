@@ -11,7 +11,7 @@ export async function* slicesAndDamage(
   log: Pick<Log, 'slices'>,
   { first, last }: { readonly first: number; readonly last: number },
 ): AsyncGenerator<Buffer | Damage, void, undefined> {
-  for (let index = first; index <= last; ) {
+  for (let index = first; index <= last;) {
     try {
       for await (const { bytes } of log.slices({ from: { index }, throughIndex: last })) yield bytes;
       return;

@@ -110,7 +110,9 @@ it('reads the last block before the first cached write', async () => {
   await appendEach(log, 'b1');
   await valuesOf(log);
   const methods: string[] = [];
-  world.disk.onOperation = ({ method, path }) => void (segment.test(path) && methods.push(method));
+  world.disk.onOperation = ({ method, path }) => {
+    if (segment.test(path)) methods.push(method);
+  };
   await appendEach(log, 'b2', 'b3');
   expect(methods).toEqual(['read', 'write', 'sync', 'write', 'sync']);
 });

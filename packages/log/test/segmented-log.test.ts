@@ -111,7 +111,7 @@ it('gives a reader every batch in order, or out-of-range, while the log is trimm
   await appendBig(log, 1, 20);
   const values: string[] = [];
   const reading = (async () => {
-    for (let next: { index: number } = { index: 1 }; ; ) {
+    for (let next: { index: number } = { index: 1 }; ;) {
       const slice = await log.read({ from: next, maxBytes: 1 });
       if (slice.bytes.length === 0) return;
       values.push(`b${next.index}`);

@@ -1,5 +1,5 @@
 import { appendTimeOf } from '@commitlog/record';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type IndexEntry, SparseIndex } from '../src/sparse-index.js';
 import { hexBytes, withOneBitFlipped } from './bytes.js';
@@ -74,7 +74,7 @@ it('starts every look-up in an empty index at the start of the segment', () => {
   ]);
 });
 
-it('finds the same entry as a linear search, for every kind of look-up', () => {
+it('finds the same entry as a linear search, for every kind of look-up', async () => {
   const steps = fc.array(
     fc.record({
       index: fc.integer({ min: 1, max: 1000 }),
@@ -84,7 +84,7 @@ it('finds the same entry as a linear search, for every kind of look-up', () => {
     }),
     { minLength: 1, maxLength: 80 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.nat(80_000), fc.nat(200), (list, wanted, later) => {
       let last: IndexEntry = { index: base.index, offset: base.nextOffset, position: 0, time: base.appendTime };
       const all = list.map((step, at) => {

@@ -1,5 +1,5 @@
 import { headerBytes } from '@commitlog/record';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { origin } from '../src/position.js';
 import { positionAfter } from '../src/sequence.js';
@@ -39,10 +39,10 @@ it('ends after the last whole batch, and reports that the bytes were cut', () =>
   }
 });
 
-it('ends before a batch with any flipped bit', () => {
+it('ends before a batch with any flipped bit', async () => {
   const list = chain(3);
   const bytes = Buffer.concat(list);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(bytes.length * 8 - 1), (bit) => {
       const damaged = Buffer.from(bytes);
       damaged[bit >> 3]! ^= 1 << (bit & 7);

@@ -113,7 +113,7 @@ export async function valuesOf(
 export async function readAround(log: Log, from = log.start.index + 1): Promise<{ values: string[]; holes: number[] }> {
   const values: string[] = [];
   const holes: number[] = [];
-  for (let index = from; index <= log.durable.index; ) {
+  for (let index = from; index <= log.durable.index;) {
     try {
       const { bytes, next } = await log.read({ from: { index }, maxBytes: 1 });
       values.push(...valuesIn(bytes));

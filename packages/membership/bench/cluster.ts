@@ -29,7 +29,9 @@ export class BenchCluster {
     });
     host.on('exit', () => this.#processes.delete(host));
     await new Promise<void>((resolve, reject) => {
-      host.on('message', (message) => void (message === 'ready' && resolve()));
+      host.on('message', (message) => {
+        if (message === 'ready') resolve();
+      });
       host.once('exit', (code) => reject(new Error(`a host of the bench ended with ${code}`)));
     });
     return host;

@@ -172,7 +172,9 @@ export class SimCluster {
         return;
       }
       target.receiveQuestion(question.bytes, (bytes) => {
-        this.events.after(this.#streamDelayMs(target), () => void (isCut() || end(bytes)));
+        this.events.after(this.#streamDelayMs(target), () => {
+          if (!isCut()) end(bytes);
+        });
       });
     });
   }

@@ -260,7 +260,10 @@ export class SimNode {
   #whenAwake(arrive: () => void): void {
     if (!this.isUp) return;
     if (!this.isStalled) arrive();
-    else if (this.#inbox.length < inboxMax) this.#inbox.push(() => void (this.isUp && arrive()));
+    else if (this.#inbox.length < inboxMax)
+      this.#inbox.push(() => {
+        if (this.isUp) arrive();
+      });
   }
 
   /** An encrypted packet is accepted once, even if it was recorded and sent again. */

@@ -274,7 +274,10 @@ export class SimNode {
   /** Runs now, or when the process resumes, but not after a restart. */
   #now(run: () => void): void {
     const life = this.#life;
-    if (this.isPaused) this.#inbox.push(() => void (life === this.#life && run()));
+    if (this.isPaused)
+      this.#inbox.push(() => {
+        if (life === this.#life) run();
+      });
     else run();
   }
 

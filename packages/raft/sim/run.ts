@@ -273,7 +273,10 @@ function freeze(cluster: SimCluster, node: SimNode): void {
     case 1:
       node.disk.stalledUntilMs = Number.POSITIVE_INFINITY;
       // A hung disk has no effect until the first write.
-      for (let at = 0; at < 5; at++) cluster.events.after(at * 200, () => void (node.isUp && cluster.propose(node)));
+      for (let at = 0; at < 5; at++)
+        cluster.events.after(at * 200, () => {
+          if (node.isUp) cluster.propose(node);
+        });
       break;
     case 2:
       for (const other of others) cluster.network.cut(other, node.name);

@@ -82,7 +82,7 @@ if (process.send === undefined) await main();
 else {
   const [, , at, rounds] = process.argv;
   process.send(measure(all[Number(at)]!, Number(rounds)));
-  process.disconnect();
+  process.disconnect?.();
 }
 
 async function main(): Promise<void> {

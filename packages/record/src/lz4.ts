@@ -40,7 +40,7 @@ export function compressBlock(plain: Buffer, block: Buffer): number | undefined 
   positions.fill(-distanceMax - 1);
   let literalsAt = 0;
   let misses = 0;
-  for (let at = 0; at <= startMax; ) {
+  for (let at = 0; at <= startMax;) {
     const word = words.getInt32(at, true);
     const hash = Math.imul(word, 0x9e3779b1) >>> (32 - hashBits);
     const distance = at - positions[hash]!;
@@ -204,7 +204,7 @@ function repeat(plain: Buffer, to: number, distance: number, bytes: number): voi
     for (let at = 0; at < bytes; at += 1) plain[to + at] = plain[from + at]!;
     return;
   }
-  for (let done = 0; done < bytes; ) {
+  for (let done = 0; done < bytes;) {
     const part = Math.min(distance + done, bytes - done);
     plain.copyWithin(to + done, from, from + part);
     done += part;

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { getHeapStatistics } from 'node:v8';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fieldAt } from '../src/header.js';
 import { admitBatch, batchTypes, encodeBatch, encodeControlBatch } from '../src/index.js';
@@ -10,8 +10,8 @@ import { goldenNoop, goldenStamped, goldenUnstamped } from './golden.js';
 import { expectRefusal } from './refusal.js';
 
 describe('admitBatch', () => {
-  it('admits every batch from encodeBatch, without changing it', () => {
-    fc.assert(
+  it('admits every batch from encodeBatch, without changing it', async () => {
+    await fc.assert(
       fc.property(records, (input) => {
         const batch = encodeBatch(input);
         const before = Buffer.from(batch);

@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { RecordInput } from '../src/index.js';
 
 /** Any number that this package supports. */

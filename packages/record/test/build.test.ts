@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   admitBatch,
@@ -30,8 +30,8 @@ function contents({ key, value, headers, time }: RecordInput): unknown {
 }
 
 describe('encodeBatch', () => {
-  it('keeps all records, at consecutive offsets', () => {
-    fc.assert(
+  it('keeps all records, at consecutive offsets', async () => {
+    await fc.assert(
       fc.property(arbitraryRecords, (input) => {
         const batch = encodeBatch(input);
         const read = [...records(batch)];
@@ -41,8 +41,8 @@ describe('encodeBatch', () => {
     );
   });
 
-  it('encodes records that were read to the same bytes', () => {
-    fc.assert(
+  it('encodes records that were read to the same bytes', async () => {
+    await fc.assert(
       fc.property(arbitraryRecords, (input) => {
         const batch = encodeBatch(input, goldenProducer);
         const again = encodeBatch([...records(batch)], { ...goldenProducer, baseTime: baseTimeOf(batch) });

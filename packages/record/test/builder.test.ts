@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BatchBuilder, baseTimeOf, encodeBatch, readHeader, records } from '../src/index.js';
 import { records as arbitraryRecords } from './arbitrary.js';
@@ -10,9 +10,9 @@ const value = Buffer.from('value');
 const batchBytes = encodeBatch([{ value }]).length;
 
 describe('BatchBuilder', () => {
-  it('builds the same batches as encodeBatch', () => {
+  it('builds the same batches as encodeBatch', async () => {
     const builder = new BatchBuilder();
-    fc.assert(
+    await fc.assert(
       fc.property(arbitraryRecords, (input) => {
         const whole = encodeBatch(input, goldenProducer);
         for (const record of input) expect(builder.add(record)).toBe(true);
@@ -106,9 +106,9 @@ describe('BatchBuilder', () => {
     expect(baseTimeOf(builder.build())).toBe(Number.MAX_SAFE_INTEGER);
   });
 
-  it('adds several records as it adds them one by one', () => {
+  it('adds several records as it adds them one by one', async () => {
     const builder = new BatchBuilder();
-    fc.assert(
+    await fc.assert(
       fc.property(arbitraryRecords, fc.nat(), (input, cut) => {
         const at = cut % input.length;
         if (at > 0) builder.addAll(input.slice(0, at));

@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fieldAt } from '../src/header.js';
 import { batchTypes, checkBatch, checkHeader, encodeBatch, encodeControlBatch, stampBatch } from '../src/index.js';
@@ -127,8 +127,8 @@ describe('checkBatch', () => {
     }
   });
 
-  it('refuses any stamped batch with any one bit flipped', () => {
-    fc.assert(
+  it('refuses any stamped batch with any one bit flipped', async () => {
+    await fc.assert(
       fc.property(records, fc.nat(), (input, flip) => {
         const batch = encodeBatch(input);
         stampBatch(batch, goldenStamp);

@@ -1,13 +1,13 @@
 import { Buffer } from 'node:buffer';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readInt64, readUint64, requireInteger, writeInt64 } from '../src/integers.js';
 import { safeInteger } from './arbitrary.js';
 import { expectRefusal } from './refusal.js';
 
 describe('64-bit integers', () => {
-  it('writes and reads any safe integer, as Node.js does', () => {
-    fc.assert(
+  it('writes and reads any safe integer, as Node.js does', async () => {
+    await fc.assert(
       fc.property(safeInteger, (value) => {
         const buffer = Buffer.alloc(8);
         writeInt64(buffer, 0, value);

@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { compressBlock, decompressBlock } from '../src/lz4.js';
 
@@ -20,9 +20,9 @@ it('decompresses a block of the reference implementation', () => {
   expect(plain.toString()).toBe(text);
 });
 
-it('decompresses what it has compressed', () => {
+it('decompresses what it has compressed', async () => {
   const random = fc.uint8Array({ maxLength: 600, size: 'max' }).map((bytes) => Buffer.from(bytes));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(repetitive, random), (given) => {
       const block = Buffer.alloc(2 * given.length + 16);
       const length = compressBlock(given, block)!;

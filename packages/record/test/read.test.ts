@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fieldAt } from '../src/header.js';
 import { batches, checkBatch, encodeBatch, lengthOf, records, recordsFrom, stampBatch } from '../src/index.js';
@@ -128,9 +128,9 @@ describe('batches', () => {
     expectRefusal(() => [...batches(range, { batchBytesMax: 114 })], 'length', { found: 115 });
   });
 
-  it('returns any number of batches', () => {
+  it('returns any number of batches', async () => {
     const sizes = fc.array(fc.nat({ max: 200 }), { maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, (lengths) => {
         const written = lengths.map((length) => encodeBatch([{ value: Buffer.alloc(length) }]));
         expect([...batches(Buffer.concat(written))]).toEqual(written);

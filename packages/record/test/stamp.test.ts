@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { checkBatch, encodeBatch, readHeader, type Stamp, stampBatch } from '../src/index.js';
 import { goldenStamp, goldenUnstamped } from './golden.js';
@@ -8,10 +8,10 @@ import { expectRefusal } from './refusal.js';
 const { MAX_SAFE_INTEGER, MIN_SAFE_INTEGER } = Number;
 
 describe('stampBatch', () => {
-  it('sets any valid stamp, and changes nothing else', () => {
+  it('sets any valid stamp, and changes nothing else', async () => {
     const number = fc.nat({ max: MAX_SAFE_INTEGER - 2 });
     const stamps = fc.record({ index: number, term: number, baseOffset: number, appendTime: fc.maxSafeInteger() });
-    fc.assert(
+    await fc.assert(
       fc.property(stamps, (stamp) => {
         const batch = Buffer.from(goldenUnstamped);
         stampBatch(batch, stamp);

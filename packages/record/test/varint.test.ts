@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { VarintReader, varintBytes, varintBytesMax, writeVarint } from '../src/varint.js';
 import { safeInteger } from './arbitrary.js';
@@ -39,8 +39,8 @@ describe('varints', () => {
     expect(read(write(value))).toBe(value);
   });
 
-  it('writes and reads every integer as defined, in at most eight bytes', () => {
-    fc.assert(
+  it('writes and reads every integer as defined, in at most eight bytes', async () => {
+    await fc.assert(
       fc.property(fc.oneof(safeInteger, fc.integer(), fc.integer({ min: -9000, max: 9000 })), (value) => {
         const bytes = write(value);
         expect([...bytes]).toEqual(definition(value));

@@ -76,7 +76,9 @@ export class LogJobs {
     const jobs = housekeeper.open(checkMs, {
       nameOf,
       // Without a repair, each later attempt would stop at the same entry.
-      onError: (error) => void (error instanceof LogError && error.damage !== undefined && reportDamage()),
+      onError: (error) => {
+        if (error instanceof LogError && error.damage !== undefined) reportDamage();
+      },
       onStepEnded: () => space.brake.review(),
       // A log may get an archive while no entry is applied.
       onCheck: () => this.onApplied([]),

@@ -28,8 +28,8 @@ class Client {
   async #sendOne(number: number): Promise<void> {
     for (;;) {
       try {
-        const { offset } = await this.#tryOnce(number);
-        this.acknowledged.set(number, offset);
+        const { baseOffset } = await this.#tryOnce(number);
+        this.acknowledged.set(number, baseOffset);
         return;
       } catch (error) {
         if (!(error instanceof ReplicatedLogError)) throw error;
@@ -42,7 +42,7 @@ class Client {
     }
   }
 
-  async #tryOnce(number: number): Promise<{ offset: number }> {
+  async #tryOnce(number: number): Promise<{ baseOffset: number }> {
     const { logs } = this.#logs;
     const given = new AbortController();
     const timer = this.#logs.clock.after(400, () => given.abort(new ReplicatedLogError('unknown', 'out of time')));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { SimulatedClock } from '../src/index.js';
 
@@ -76,9 +76,9 @@ test('refuses invalid delays and times', () => {
   expect(() => clock.advance(Number.NaN)).toThrow(RangeError);
 });
 
-test('keeps the order of timers for any delays, without cancelled ones', () => {
+test('keeps the order of timers for any delays, without cancelled ones', async () => {
   const timers = fc.array(fc.record({ delay: fc.integer({ min: 0, max: 30 }), isCancelled: fc.boolean() }));
-  fc.assert(
+  await fc.assert(
     fc.property(timers, (wanted) => {
       const clock = new SimulatedClock();
       const ran: number[] = [];

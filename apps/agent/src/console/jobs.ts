@@ -15,7 +15,7 @@ export async function jobsOf(
   logs: readonly groupsV1.GroupLog[],
   request: ConsoleRequest,
 ): Promise<Pick<GroupAnswer, 'jobs' | 'hasMoreJobs'>> {
-  if (!logs.some(({ waitingLanes = 0, replayEnds = [] }) => waitingLanes > 0 || replayEnds.length > 0)) return {};
+  if (!logs.some(({ waitingLanes = 0, replayEnds }) => waitingLanes > 0 || replayEnds.length > 0)) return {};
   const { parameters, services, context } = request;
   const { group = '', after = '' } = parameters;
   try {

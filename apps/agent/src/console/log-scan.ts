@@ -93,7 +93,7 @@ export class LogScan {
 
   /** A log can only be read forward, so this reads a stretch that ends at the border. */
   async #before(): Promise<Stretch> {
-    for (let bytes = 0; ; ) {
+    for (let bytes = 0; ;) {
       const first = Math.max(this.#at - this.#width, this.#start);
       try {
         const read = await this.#read(first, this.#at);

@@ -46,7 +46,7 @@ async function* rowsOf(request: ConsoleRequest): AsyncGenerator<{ readonly place
   const isWanted = (name: string): boolean => !folded.has(name) && session.permissions.may('any', name);
   // One more, which shows whether there is another page.
   const limit = page.rows + 1;
-  for (let after: string | undefined = first; after !== undefined; ) {
+  for (let after: string | undefined = first; after !== undefined;) {
     const names: readonly string[] = await searchNames({ text, after, limit, isWanted });
     after = names[limit - 1];
     for (const name of names) {

@@ -12,10 +12,7 @@ import { setFlagsFromString } from 'node:v8';
  */
 
 /** How often a function runs before V8 optimizes it: the option, and its default. */
-const threshold =
-  Number.parseInt(process.versions.node, 10) < 22
-    ? { option: '--interrupt-budget', usual: 67_584 }
-    : { option: '--invocation-count-for-turbofan', usual: 3000 };
+const threshold = { option: '--invocation-count-for-turbofan', usual: 3000 };
 const starvedFactor = 20;
 const checkEveryMs = 500;
 /** A starved node has idle seconds while it waits for another one. */

@@ -1,7 +1,3 @@
-import { setFlagsFromString } from 'node:v8';
-
-const heapGrowth = '--heap-growing-percent=150';
-
 /**
  * Options of Node.js for agents. V8 expects them when a process starts.
  *
@@ -19,7 +15,7 @@ const heapGrowth = '--heap-growing-percent=150';
  */
 export const engineOptions: readonly string[] = [
   '--max-semi-space-size=4',
-  heapGrowth,
+  '--heap-growing-percent=150',
   '--initial-old-space-size=64',
   '--no-memory-reducer',
 ];
@@ -31,33 +27,18 @@ export const engineOptions: readonly string[] = [
  */
 const closedPath = /\/fd\/([3-9]|1\d)$/;
 
-/** Replaces the program of this process. Not in Node.js before 22.15, nor on Windows. */
-type Execve = (file: string, args: readonly string[], environment: NodeJS.ProcessEnv) => never;
-
 /**
  * Starts the program of this process again with {@link engineOptions}, unless it has them. The
  * process keeps its id, its standard streams and its other file descriptors. Call this before the
  * program has done anything else.
  *
- * Without a way to replace the program, it continues with V8's defaults. So does a process with an
- * IPC channel to its parent, or an open file among its arguments, which would be lost.
+ * Windows cannot replace a program, so it continues with V8's defaults there. So does a process
+ * with an IPC channel to its parent, or an open file among its arguments, which would be lost.
  */
 export function restartWithEngineOptions(): void {
-  const { execve, platform, channel, execPath, execArgv, argv, env } = process as typeof process & { execve?: Execve };
-  if (execve === undefined || platform === 'win32' || channel !== undefined) return;
+  const { platform, channel, execPath, execArgv, argv, env } = process;
+  if (platform === 'win32' || channel !== undefined) return;
   if (engineOptions.every((option) => execArgv.includes(option))) return;
   if (argv.some((argument) => closedPath.test(argument))) return;
-  execve(execPath, [execPath, ...engineOptions, ...execArgv, ...argv.slice(1)], env);
-}
-
-/**
- * Sets the growth of the heap in Node.js 20 and 22, which may be unable to start again. Without it,
- * a node that is short of processor time stops for seconds after every few megabytes of batches.
- *
- * V8 does not promise that an option can change while it runs. These two versions read this one
- * after each collection. Call this once the program is loaded: V8 then rejects its code cache.
- */
-export function setHeapGrowthLate(): void {
-  const isSet = process.execArgv.some((option) => /^--heap.growing.percent/.test(option));
-  if (!isSet && Number.parseInt(process.versions.node, 10) <= 22) setFlagsFromString(heapGrowth);
+  process.execve!(execPath, [execPath, ...engineOptions, ...execArgv, ...argv.slice(1)], env);
 }

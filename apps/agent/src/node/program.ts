@@ -1,5 +1,4 @@
 import { paceCompiler } from './compiler-pace.js';
-import { setHeapGrowthLate } from './engine.js';
 
 export { engineOptions, restartWithEngineOptions } from './engine.js';
 export { checkNodeVersion } from './node-version.js';
@@ -19,7 +18,6 @@ export { checkNodeVersion } from './node-version.js';
 export async function runProgram(args: readonly string[], commandName = 'commitlog-agent'): Promise<number> {
   // Programs that only start agents do not need to load one.
   const { main } = await import('./program-main.js');
-  setHeapGrowthLate();
   paceCompiler();
   return await main(args, commandName);
 }

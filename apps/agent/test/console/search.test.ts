@@ -131,7 +131,7 @@ it('the pages of a partitioned log have each record once, in the order of time',
   const values = [valuesOf(500, 1), valuesOf(30, 1, 60_000), [], valuesOf(90, 1)];
   const log = new Partitions(...values);
   const all: ShownRecord[] = [];
-  for (let offset = 'start'; offset !== '500,30,0,90'; ) {
+  for (let offset = 'start'; offset !== '500,30,0,90';) {
     const { records, offsets } = await recordsOf(log.request({ offset }));
     all.push(...records);
     offset = offsets!.join();

@@ -16,7 +16,7 @@ import {
   saslAuthenticateV2,
   saslHandshakeV1,
   syncGroupV5,
-} from '@platformatic/kafka';
+} from '@platformatic/kafka/apis';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { type Agent, createAgent } from '../../src/index.js';
 import { connected, kafkajs, sessionOn } from './clients.js';
@@ -54,7 +54,9 @@ beforeAll(async () => {
   const issued = await authority.issue({ kind: 'node', cluster: 'commitlog', nodeId: 'n1', hosts: ['127.0.0.1'] });
   await saveIssued(issued, { certificate: path('n1.crt'), key: path('n1.key') }, world);
   const any = '127.0.0.1:0';
-  const note = ({ audit }: { audit?: object }) => void (audit && audited.push(audit));
+  const note = ({ audit }: { audit?: object }) => {
+    if (audit) audited.push(audit);
+  };
   agent = createAgent(
     {
       ...{ 'tls.ca': path('ca/ca.crt'), 'tls.cert': path('n1.crt'), 'tls.key': path('n1.key') },

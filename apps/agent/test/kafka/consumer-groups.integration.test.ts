@@ -3,7 +3,7 @@ import type { KafkaClient } from '@commitlog/kafka-broker/internal';
 import { consumerGroupHandlers, Topics } from '@commitlog/kafka-broker/internal';
 import { TaskLimit } from '@commitlog/runtime';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
-import { consumerGroupHeartbeatV1, listGroupsV5, offsetCommitV9, offsetFetchV9 } from '@platformatic/kafka';
+import { consumerGroupHeartbeatV1, listGroupsV5, offsetCommitV9, offsetFetchV9 } from '@platformatic/kafka/apis';
 import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
 import { type Agent, createTestCluster, type TestCluster } from '../../src/index.js';
 import { connected, kafkajs, sessionOn } from './clients.js';
@@ -17,7 +17,9 @@ let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await createTestCluster({ kafka: true });
 }, 120_000);
-beforeEach(async () => void (await sessionOn(coordinator()).logs.partitioned.open('orders', { count: 2 })));
+beforeEach(async () => {
+  await sessionOn(coordinator()).logs.partitioned.open('orders', { count: 2 });
+});
 afterAll(() => cluster.stop());
 
 const coordinator = (): Agent => [...cluster.agents.values()].find(({ node }) => node.system.isLeader)!;

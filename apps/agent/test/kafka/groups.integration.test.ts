@@ -146,7 +146,9 @@ it("serves Platformatic's consumer and admin", async () => {
   const consumer = new Consumer({ ...common, groupId: 'events', deserializers: stringDeserializers });
   const client = new Admin(common);
   const close = () => new Promise((resolve) => consumer.close(true, resolve));
-  onTestFinished(async () => void (await Promise.all([close(), client.close()])));
+  onTestFinished(async () => {
+    await Promise.all([close(), client.close()]);
+  });
   const stream = await consumer.consume({ topics: ['events'], mode: 'earliest', autocommit: false, maxWaitTime: 100 });
   const read: number[] = [];
   for await (const message of stream) {

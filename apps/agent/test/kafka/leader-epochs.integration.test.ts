@@ -5,7 +5,7 @@ import { rewindLogs } from '@commitlog/groups/internal';
 import { errorCodes } from '@commitlog/kafka';
 import { encodeBatch, stampBatch } from '@commitlog/record';
 import { nodeClock as clock, nodeFiles as files, nodeRandom as random } from '@commitlog/runtime/node';
-import { offsetForLeaderEpochV4 } from '@platformatic/kafka';
+import { offsetForLeaderEpochV4 } from '@platformatic/kafka/apis';
 import { expect, it, onTestFinished } from 'vitest';
 import { createAgent, restoreDataDirectory } from '../../src/index.js';
 import { connected, kafkajs, sessionOn } from './clients.js';

@@ -5,7 +5,7 @@ import {
   describeTransactionsV0,
   listTransactionsV0,
   offsetFetchV8,
-} from '@platformatic/kafka';
+} from '@platformatic/kafka/apis';
 import type { Kafka, Producer, ProducerConfig } from 'kafkajs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createTestCluster, type TestCluster } from '../../src/index.js';

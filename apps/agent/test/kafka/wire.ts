@@ -1,12 +1,5 @@
-import {
-  Connection,
-  type ConnectionOptions,
-  fetchV12,
-  listOffsetsV7,
-  metadataV12,
-  NumericMap,
-  produceV9,
-} from '@platformatic/kafka';
+import { Connection, type ConnectionOptions, NumericMap } from '@platformatic/kafka';
+import { fetchV12, listOffsetsV7, metadataV12, produceV9 } from '@platformatic/kafka/apis';
 import { onTestFinished } from 'vitest';
 
 interface Numbering {

@@ -1,7 +1,7 @@
 import { ApiError } from '@commitlog/api';
 import { errorCodes } from '@commitlog/kafka';
 import { Brokers } from '@commitlog/kafka-broker';
-import { describeClusterV1 } from '@platformatic/kafka';
+import { describeClusterV1 } from '@platformatic/kafka/apis';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { createTestCluster, type TestCluster } from '../../src/index.js';
 import { wireTo } from './wire.js';

@@ -36,13 +36,6 @@ it('the young generation grows to about two semi-spaces of 4 MiB, and no further
   expect(Number(await node(evaluate)), 'without these options').toBeGreaterThan(10 * megabyte);
 });
 
-it.skipIf('execve' in process)('the heap may grow 2.5 times in a process that cannot start again', async () => {
-  const late = "(await import('./src/node/engine.ts')).setHeapGrowthLate(); gc();";
-  const tracing = ['--expose-gc', '--trace-gc-verbose', '--input-type=module', '--eval'];
-  const trace = await node([...fromSources, ...tracing, late]);
-  expect(trace).toMatch(/Limit: old size: \d+ KB, new limit: \d+ KB \(2\.5\)/);
-});
-
 it('V8 has the option that paces its compiler, with the default that we restore', async () => {
   const options: string[] = [];
   const check = compilerPace({ busyMs: 0, processorMs: 0 }, (option) => options.push(option));
@@ -62,7 +55,7 @@ it('the command reads a configuration that is an open file', async () => {
   expect(stdout).toMatch(/^node-id +n7 +\/dev\/fd\/3:1$/m);
 });
 
-it.skipIf(!('execve' in process))('the command starts again with its options, as the same process', async () => {
+it('the command starts again with its options, as the same process', async () => {
   // Runs at each start of a program, also of the compiler.
   const report = `
     const { pid, execArgv, argv } = process;

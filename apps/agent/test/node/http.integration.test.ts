@@ -11,7 +11,7 @@ test('disconnects clients that send byte by byte within seconds, to keep health 
   }));
   const socket = connect(listener.port, '127.0.0.1');
   const chunks: Buffer[] = [];
-  socket.on('data', (chunk) => chunks.push(chunk));
+  socket.on('data', (chunk: Buffer) => chunks.push(chunk));
   socket.on('error', () => {});
   socket.write('GET /livez HTTP/1.1\r\nHost: 127.0.0.1\r\n');
   // The client is never silent for long, so only a limit on the whole request ends it.

@@ -1,16 +1,12 @@
 import { expect, it, vi } from 'vitest';
+import manifest from '../../package.json' with { type: 'json' };
 import { checkNodeVersion } from '../../src/node/node-version.js';
 
 /** What the check prints, and its exit status. */
-function checked(node: string, canRun = true): unknown[] {
+function checked(node: string): unknown[] {
   const results: unknown[] = [];
   const note = (result: unknown) => results.push(result);
-  vi.stubGlobal('process', {
-    versions: { node },
-    stderr: { write: note },
-    exit: note,
-    ...(canRun && { getBuiltinModule() {} }),
-  });
+  vi.stubGlobal('process', { versions: { node }, stderr: { write: note }, exit: note });
   try {
     checkNodeVersion();
   } finally {
@@ -19,14 +15,18 @@ function checked(node: string, canRun = true): unknown[] {
   return results;
 }
 
-it.each(['20.20.0', '22.13.0', '24.0.0', '26.1.0'])('accepts Node.js %s', (version) => {
+const oldest = manifest.engines.node.replace('>=', '');
+
+it.each([oldest, '26.16.0', '26.100.0', '27.0.0-nightly2027'])('accepts Node.js %s', (version) => {
   expect(checked(version)).toEqual([]);
 });
 
-it.each(['20.19.5', '22.12.0', '23.11.0'])('warns of Node.js %s', (version) => {
-  expect(checked(version)).toEqual([expect.stringMatching(`warning: expected .* found ${version}`)]);
-});
-
-it('exits on a version that cannot load the program', () => {
-  expect(checked('21.7.3', false)).toEqual([expect.stringMatching(/^commitlog: expected .* found 21\.7\.3/), 2]);
-});
+it.each(['20.20.2', '24.21.3', '26.9.9', '26.15.0'])(
+  'exits on Node.js %s, and names the version it needs',
+  (version) => {
+    expect(checked(version)).toEqual([
+      `commitlog: expected Node.js ${oldest} or newer, found ${version}: upgrade Node.js\n`,
+      2,
+    ]);
+  },
+);

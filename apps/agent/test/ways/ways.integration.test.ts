@@ -20,7 +20,7 @@ import {
   offsetCommitV8,
   offsetFetchV8,
   produceV9,
-} from '@platformatic/kafka';
+} from '@platformatic/kafka/apis';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Agent } from '../../src/index.js';
 import { sessionOn } from '../kafka/clients.js';

@@ -107,7 +107,7 @@ export async function restoreLog(
   const pointTimeMs = source.point?.timeMs;
   const point = { source: digest, pointTimeMs: pointTimeMs === undefined ? undefined : BigInt(pointTimeMs) };
   const request = { name: target, isDryRun: false, ...point, ...describedLogs(wanted, parts) };
-  const { id, logIds, deadLetters = [] } = await calls.begin(request, signal, partitions);
+  const { id, logIds, deadLetters } = await calls.begin(request, signal, partitions);
   const chosen = deadLetters.length > 0 ? wanted : withoutDeadLetters(wanted, 'until all nodes are upgraded');
   for (const warning of [note ?? [], chosen.warnings, warnings].flat()) onWarning(warning);
   const targets = [...names.map((log, at) => ({ log, logId: logIds[at]! })), ...deadLetters];

@@ -34,7 +34,7 @@ function neededIds(logs: readonly LogToRestore[]): ReadonlySet<string> {
   const needed = new Set<string>();
   for (const { id, stream } of logs) {
     if (stream?.forksOnlyMs !== undefined) continue;
-    for (let next: string | undefined = id; next !== undefined && !needed.has(next); ) {
+    for (let next: string | undefined = id; next !== undefined && !needed.has(next);) {
       needed.add(next);
       next = byId.get(next)?.stream?.fork?.source;
     }

@@ -36,8 +36,7 @@ export interface BackupOptions {
 
 /** What a run has done. The backup of one plain log has a simpler result. */
 export type BackupResult =
-  | ({ readonly kind: 'cluster' } & ClusterUpdate)
-  | ({ readonly kind: 'one-log' } & OneLogUpdate);
+  ({ readonly kind: 'cluster' } & ClusterUpdate) | ({ readonly kind: 'one-log' } & OneLogUpdate);
 
 /**
  * Adds the new records of a running cluster to a backup, and stores a restore point. The first run

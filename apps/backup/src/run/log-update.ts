@@ -108,7 +108,7 @@ async function copyRecords(
 
 /** Passes the lost objects that follow each other. */
 async function firstReadable(source: Commitlog, from: number, { log, signal }: LogToUpdate): Promise<number> {
-  for (let offset = from; ; ) {
+  for (let offset = from; ;) {
     try {
       await source.get(offset, { logId: log.id, forkSource: true, signal });
       return offset;

@@ -72,7 +72,7 @@ export class ConfirmedEnd {
    */
   async reached(signal: AbortSignal): Promise<void> {
     const { clock } = this.#with;
-    for (let progressMs = clock.monotonicMs(); clock.monotonicMs() - progressMs < this.#settings.deadlineMs; ) {
+    for (let progressMs = clock.monotonicMs(); clock.monotonicMs() - progressMs < this.#settings.deadlineMs;) {
       await pause(checkEveryMs, clock, signal);
       const hasMoved = this.#noteProgress();
       if (hasMoved) progressMs = clock.monotonicMs();

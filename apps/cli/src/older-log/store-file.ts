@@ -36,7 +36,7 @@ export async function* recordsInStore(
   });
   try {
     const pieces = new Pieces(file);
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       const prefix = await pieces.take(prefixBytes);
       if (prefix.length === 0) return;
       const length = prefix.length < prefixBytes ? undefined : prefix.readBigUInt64BE();

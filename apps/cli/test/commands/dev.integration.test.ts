@@ -15,7 +15,9 @@ function dev(args: readonly string[], cwd: string): { readonly stop: () => Promi
     interruption.abort();
     return running;
   };
-  onTestFinished(async () => void (await stop()));
+  onTestFinished(async () => {
+    await stop();
+  });
   return { stop };
 }
 

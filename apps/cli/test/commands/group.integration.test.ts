@@ -163,7 +163,7 @@ it('replays each dead letter once, also when the console does the same', async (
   /** Like the page, it continues where a request has ended. */
   const inConsole = async (): Promise<number> => {
     let replayed = 0;
-    for (let after: string | undefined = ''; after !== undefined; ) {
+    for (let after: string | undefined = ''; after !== undefined;) {
       const response = await fetch(`${url()}/console/replay-group?to-source=true&group=shop&after=${after}`, {
         method: 'POST',
       });

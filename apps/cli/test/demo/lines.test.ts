@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { cutLines } from '../../src/demo/lines.js';
 
-it('splits any bytes into pieces of limited length, and counts the lines', () => {
+it('splits any bytes into pieces of limited length, and counts the lines', async () => {
   const bytes = fc
     .array(fc.constantFrom(0x0a, 0x0d, 0x61, 0xff), { maxLength: 60 })
     .map((values) => Buffer.from(values));
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, fc.integer({ min: 1, max: 9 }), (all, pieceBytesMax) => {
       const { pieces, lines } = cutLines(all, pieceBytesMax);
       expect(Buffer.concat(pieces)).toEqual(all);

@@ -1,13 +1,13 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Splitter } from '../../src/records/splitter.js';
 
-it('splits at each delimiter, for any division into chunks', () => {
+it('splits at each delimiter, for any division into chunks', async () => {
   const bytes = fc.array(fc.constantFrom(1, 2, 3), { maxLength: 40 }).map((values) => Buffer.from(values));
   const delimiter = fc
     .array(fc.constantFrom(1, 2), { minLength: 1, maxLength: 3 })
     .map((values) => Buffer.from(values));
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, delimiter, fc.integer({ min: 1, max: 9 }), (all, ends, chunkBytes) => {
       const splitter = new Splitter({ delimiter: ends, pieceBytesMax: 1000 });
       const records: string[] = [];

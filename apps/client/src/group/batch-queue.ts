@@ -45,10 +45,7 @@ export class BatchQueue<T> {
 
   add(record: LogRecord<T>, view: RecordView, stored: StoredBatch, queuedMs: number): void {
     let bytes = (view.key?.length ?? 0) + view.value.length;
-    const { headers } = view;
-    // The empty list is frozen, and V8 allocates an iterator for a frozen array.
-    if (headers.length > 0)
-      for (const { key, value } of headers) bytes += Buffer.byteLength(key) + (value?.length ?? 0);
+    for (const { key, value } of view.headers) bytes += Buffer.byteLength(key) + (value?.length ?? 0);
     this.#records.push({ record, view, stored, queuedMs, bytes });
     this.#bytes += bytes;
   }

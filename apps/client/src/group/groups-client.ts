@@ -87,7 +87,7 @@ export class GroupsClient implements Groups {
   ): Promise<GroupDetails> {
     const group = named(name);
     const logs: GroupLogDescription[] = [];
-    for (let after = ''; ; ) {
+    for (let after = ''; ;) {
       const request = { group, after, limit: pageMax, ...wanted };
       const answer = await this.#call((client, how) => client.describeGroup(request, how));
       logs.push(...answer.logs.map(logOf));
@@ -292,7 +292,7 @@ function logOf({
   deadLetters,
   takesReplays,
   restoredResults,
-  replayEnds = [],
+  replayEnds,
   isRepeating,
   superseded,
   metadata,

@@ -169,7 +169,7 @@ export class ProgressSaves {
     const wanted = isWanted && !this.isDiscarding && this.#hasReplacedFormer ? progress : undefined;
     if (this.#hasReplacedFormer) this.#change(wanted);
     else if (this.#with.by === 'log') this.#continueFormer(this.#former!);
-    const { sequence, data, counts = [] } = this.#newest;
+    const { sequence, data, counts } = this.#newest;
     const bytes = data.length + 4 * counts.length;
     const coversAll = progress === undefined || wanted !== undefined;
     const finished = coversAll ? this.#finished : this.#savedFinished;

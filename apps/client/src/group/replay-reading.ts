@@ -80,7 +80,7 @@ export class ReplayReading {
   }
 
   async *#letters(from: number, signal: AbortSignal): AsyncGenerator<StoredBatch, void, undefined> {
-    for (let offset = from; !signal.aborted; ) {
+    for (let offset = from; !signal.aborted;) {
       const { letters, nextOffset, isTrimmed } = this.#page;
       const start = letters[0]?.firstOffset ?? nextOffset;
       if (start > offset && isTrimmed) {

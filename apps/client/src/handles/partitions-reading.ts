@@ -177,7 +177,7 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
     try {
       let isConfirmed = await this.#unlessAborted(this.#begin());
       if (follow && isFromEnd) for (const partition of this.#readings.keys()) early.set(partition, nextOf(partition));
-      for (let open = 0, count = 0; count < limit && this.#closing === undefined; ) {
+      for (let open = 0, count = 0; count < limit && this.#closing === undefined;) {
         const { ready } = this.#order;
         for (; ready.length > 0 && (follow || open < atOnce); open += 1) ask(ready.shift()!);
         if (this.#failure !== undefined) throw this.#failure;

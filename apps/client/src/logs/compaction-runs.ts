@@ -77,7 +77,7 @@ async function compactLog(
   let last: CompactionRun | undefined;
   /** What the runs since the first answer have done. */
   let run: CompactionRun | undefined;
-  for (let since: bigint | undefined; ; ) {
+  for (let since: bigint | undefined; ;) {
     const request = { log, logId, since };
     const response = await requests.run(() => {
       signal.throwIfAborted();

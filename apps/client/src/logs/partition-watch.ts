@@ -56,7 +56,7 @@ export class PartitionWatch {
   /** Asks until the signal is aborted. @throws CommitlogError if a new partition is missing */
   async follow({ signal, isWaiting, onChange }: Following): Promise<void> {
     const { init, components } = this.#client;
-    for (let seen: OpenPartitions | undefined; !signal.aborted && !this.#client.isClosed; ) {
+    for (let seen: OpenPartitions | undefined; !signal.aborted && !this.#client.isClosed;) {
       await this.#attempt(init.deadlineMs, !this.#isFenced || isWaiting());
       if (seen !== this.current && !signal.aborted) onChange();
       seen = this.current;

@@ -13,6 +13,12 @@ export const callerClock: Clock = {
   after(delayMs, callback): HoldingTimer {
     // Node rounds timer delays down to whole milliseconds.
     const timer = after(callback, Math.min(Math.ceil(delayMs), 2 ** 31 - 1));
-    return { cancel: () => clearTimeout(timer), holdProcess: (isHeld) => void (isHeld ? timer.ref() : timer.unref()) };
+    return {
+      cancel: () => clearTimeout(timer),
+      holdProcess: (isHeld) => {
+        if (isHeld) timer.ref();
+        else timer.unref();
+      },
+    };
   },
 };

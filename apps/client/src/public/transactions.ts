@@ -6,8 +6,7 @@ import type { NewRecord, Tombstone } from './record.js';
  * client.
  */
 export type TransactionPart<T> =
-  | (LogPart<T> & { readonly codec?: undefined })
-  | (LogPart<unknown> & { readonly codec: Pick<Codec<never>, 'encode'> });
+  (LogPart<T> & { readonly codec?: undefined }) | (LogPart<unknown> & { readonly codec: Pick<Codec<never>, 'encode'> });
 
 interface LogPart<T> {
   /** Its name. It needs the permission `produce`. */

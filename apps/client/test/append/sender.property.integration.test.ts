@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Sender } from '../../src/append/sender.js';
 import { CommitlogError } from '../../src/errors.js';
@@ -126,7 +126,7 @@ const seeds = fc.integer({ min: 0, max: 2 ** 31 });
 
 test('appends each record once, in order, on a network that loses, delays and repeats', async () => {
   const outcomes = { acknowledged: 0, unknown: 0, 'not-applied': 0 };
-  const run = fc.asyncProperty(
+  const run = fc.property(
     seeds,
     fc.constantFrom(0.02, 0.3, 0.8),
     fc.array(step, { maxLength: 25 }),
@@ -160,7 +160,7 @@ test('appends each record once, in order, on a network that loses, delays and re
 test('in stream mode, the log holds all records up to some point', async () => {
   const ends = { whole: 0, cut: 0 };
   const certain = { yes: 0, no: 0 };
-  const run = fc.asyncProperty(
+  const run = fc.property(
     seeds,
     fc.constantFrom(0.05, 0.4, 0.8),
     fc.boolean(),

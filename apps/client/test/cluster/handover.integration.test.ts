@@ -55,7 +55,10 @@ async function given(logs: readonly string[]) {
   const clock: Clock = {
     monotonicMs: () => nodeClock.monotonicMs(),
     wallMs: () => nodeClock.wallMs(),
-    after: (ms, callback) => nodeClock.after(ms, () => void (timers.areStopped || callback())),
+    after: (ms, callback) =>
+      nodeClock.after(ms, () => {
+        if (!timers.areStopped) callback();
+      }),
   };
   const first = new LogScope(
     { log: logs[0]!, servers: servers.addresses, deadlineMs: 120_000, pendingBytesMax: 1 << 21 },

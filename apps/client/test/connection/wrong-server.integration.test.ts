@@ -5,7 +5,7 @@ import { type Commitlog, connect } from '../../src/index.js';
 
 /** A client of an HTTP/2 server that does not speak gRPC. */
 async function clientOf(respond: (stream: ServerHttp2Stream) => void, deadlineMs: number): Promise<Commitlog> {
-  const server = createServer().on('stream', (stream) => respond(stream.on('error', () => {})));
+  const server = createServer().on('stream', (stream: ServerHttp2Stream) => respond(stream.on('error', () => {})));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   onTestFinished(() => void server.close());
   const { port } = server.address() as AddressInfo;

@@ -265,7 +265,9 @@ test('at most 10,000 records finish beyond the saved progress', async () => {
 });
 
 test('a record that waits for a retry or for its key does not hold its batch', async () => {
-  const { world, start } = backlog(2000, (offset) => (offset < 2 ? 'bad' : `${offset}`));
+  // The long key keeps the batch out of Node.js's pool, where it would share memory with the copies.
+  const keys = ['bad', 'bad', 'k'.repeat(Buffer.poolSize)];
+  const { world, start } = backlog(2000, (offset) => keys[offset] ?? `${offset}`);
   const buffers: ArrayBufferLike[] = [];
   start({ concurrency: 'key' }, (record, { attempt }) => {
     if (record.offset < 3) buffers.push(record.key!.buffer);

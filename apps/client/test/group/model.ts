@@ -126,7 +126,7 @@ export class ModelWorld implements GroupWorld {
       },
       async *[Symbol.asyncIterator]() {
         opened(1);
-        for (let next = offset; !signal.aborted; ) {
+        for (let next = offset; !signal.aborted;) {
           if (next < start()) {
             opened(-1);
             throw new CommitlogError('OFFSET_OUT_OF_RANGE', 'trimmed', { start: start() });

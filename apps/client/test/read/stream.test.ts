@@ -96,7 +96,11 @@ test.each([
       },
       directory: { refresh() {} } as unknown as Directory,
       ...{ random: new SeededRandom(1), clock, isConnected: () => true, prefersLeader: () => false },
-      observer: { resuming: () => void found.failures++ },
+      observer: {
+        resuming: () => {
+          found.failures++;
+        },
+      },
     },
   );
   const readAll = async (): Promise<void> => {

@@ -213,7 +213,7 @@ export class SocketFrames implements Frames {
 
   /** Copies the received bytes into headers and frames. */
   #take(chunk: Buffer, onFrame: (frame: Buffer) => void): void {
-    for (let at = 0; at < chunk.length && !this.#isOver; ) {
+    for (let at = 0; at < chunk.length && !this.#isOver;) {
       const wanted = this.#header === undefined ? headerBytes : this.#header % errorFlag;
       const part = chunk.subarray(at, at + wanted - this.#filled);
       const whole = this.#partial ?? Buffer.allocUnsafe(wanted);

@@ -21,7 +21,7 @@ const collectGarbage = runInNewContext('gc') as () => void;
  * collection.
  */
 async function bytesHeld(): Promise<number> {
-  for (let before = Number.POSITIVE_INFINITY; ; ) {
+  for (let before = Number.POSITIVE_INFINITY; ;) {
     collectGarbage();
     await new Promise((resolve) => setTimeout(resolve, 100));
     const held = process.memoryUsage().arrayBuffers;

@@ -119,7 +119,9 @@ function rawClient(port: number, silentMsMax = 120_000) {
   closeAfterTest(() => frames.close());
   const statuses = new Map<number, string>();
   const ended = failureOf(
-    frames.receive((kind, number, body) => void (kind === frameKinds.status && statuses.set(number, `${body}`))),
+    frames.receive((kind, number, body) => {
+      if (kind === frameKinds.status) statuses.set(number, `${body}`);
+    }),
   );
   const open = (number: number, path = appendPath) =>
     frames.send(frameKinds.open, number, Buffer.from(JSON.stringify([path])));

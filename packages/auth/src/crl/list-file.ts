@@ -39,7 +39,7 @@ export function listsOf(content: Buffer, path: string): readonly Buffer[] {
   if (text.split('\n', linesMax + 1).length > linesMax)
     throw refuse(`it has more than ${linesMax} lines: is it the right file? Lists have lines of 64 characters or more`);
   const { blocks, besides } = wholePemParts(text, label, path);
-  const lists = [...blocks];
+  const lists: Buffer[] = [...blocks];
   for (const words of besides) for (const list of bareLists(words, refuse)) lists.push(list);
   if (lists.length === 0)
     throw refuse(

@@ -15,7 +15,7 @@ export const signature = { name: 'ECDSA', hash: 'SHA-256' } as const;
  * sequence (RFC 3279 §2.2.3).
  */
 export async function sign(key: PrivateKey, data: Uint8Array, crypto: WebCrypto): Promise<Buffer> {
-  const both = Buffer.from(await crypto.subtle.sign(signature, key, data));
+  const both = Buffer.from(await crypto.subtle.sign(signature, key, new Uint8Array(data)));
   const half = both.length / 2;
   return derOf(derTags.sequence, derUnsigned(both.subarray(0, half)), derUnsigned(both.subarray(half)));
 }

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { Policy } from '../../src/acl/policy.js';
 import { AuthError, defaultModelPath, defaultPolicyPath } from '../../src/index.js';
@@ -288,7 +288,8 @@ describe('a policy is refused when', () => {
     ['a role is misspelt', 'p, role:a, *, produce, allow\ng, root, role:b\n', /line 2: no rule uses "role:b"/],
     ['* is inside a pattern', 'p, root, or*ders, produce, allow\n', /nor a prefix/],
     ['a log cannot exist', 'p, root, ../etc, produce, allow\n', /neither the name of a log/],
-    ['a name has an invisible space', 'p,\u00a0ann, *, consume, deny\n', /line 1: .* cannot be the name of a client/],
+    ['a name has an invisible space', 'p,\u00a0ann, *, consume, deny\n', /line 1: .* invisible character U\+00A0/],
+    ['a log has an invisible space', 'p, ann, \u2003orders, consume, deny\n', /line 1: .* invisible character U\+2003/],
     ['a name has an invisible character', 'p, ann\u200b, *, consume, deny\n', /cannot be the name of a client/],
     ['a node is misspelt', 'p, spiffe://Prod/node/n1, *, consume, deny\n', /not of the form spiffe/],
     [
@@ -529,7 +530,7 @@ describe('arbitrary text', () => {
       'role:x',
     );
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.oneof(
           fc.array(piece).map((pieces) => pieces.join('')),
           fc.string(),

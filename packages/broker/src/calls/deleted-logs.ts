@@ -67,7 +67,7 @@ export async function* listedLogs(
   { after = '', ...filter }: NonNullable<Parameters<Catalog['list']>[0]>,
   catalog: Catalog,
 ): AsyncGenerator<CatalogLog, void, undefined> {
-  for (let last = after; ; ) {
+  for (let last = after; ;) {
     const { logs, hasMore } = await catalog.list({ ...filter, ...(last !== '' && { after: last }) });
     yield* logs;
     if (!hasMore || logs.length === 0) return;

@@ -70,7 +70,7 @@ function numbersIn(position: string): number[] {
   try {
     const bytes = inflateSync(Buffer.from(position, 'base64url'), { maxOutputLength: plainBytesMax });
     const numbers: number[] = [];
-    for (const reader = new VarintReader(bytes, 0, bytes.length); reader.at < bytes.length; )
+    for (const reader = new VarintReader(bytes, 0, bytes.length); reader.at < bytes.length;)
       numbers.push(reader.read());
     return numbers;
   } catch {

@@ -13,13 +13,7 @@ interface Policy {
 }
 
 export type Traffic =
-  | 'grpcAppend'
-  | 'grpcRead'
-  | 'announcedRead'
-  | 'kafkaAppend'
-  | 'kafkaRead'
-  | 'httpAppend'
-  | 'httpRead';
+  'grpcAppend' | 'grpcRead' | 'announcedRead' | 'kafkaAppend' | 'kafkaRead' | 'httpAppend' | 'httpRead';
 
 const policies: Readonly<Record<Traffic, Policy>> = {
   // The acknowledgement waits. The SDK gives an append up after 10 s without one.

@@ -129,7 +129,7 @@ export class KeyLookups {
   }
 
   async #backwards(search: Search, start: number, end: number): Promise<Buffer | undefined> {
-    for (let [next, offsets] = [end, firstRangeOffsets]; next > start; ) {
+    for (let [next, offsets] = [end, firstRangeOffsets]; next > start;) {
       const bytesBefore = search.readBytes;
       const { batch, firstOffset } = await this.#scanInTurn(search, Math.max(start, next - offsets), next);
       if (batch !== undefined) return batch;
@@ -197,7 +197,7 @@ function localStartOf({ stream }: CatalogLog, replica?: ServedLog): number {
 /** @returns a batch with only that record */
 function lastRecordOf(key: Uint8Array, batch: Buffer): Buffer | undefined {
   let offset: number | undefined;
-  for (const walk = new RecordWalk(batch); walk.next(); ) {
+  for (const walk = new RecordWalk(batch); walk.next();) {
     if (walk.keyLength !== key.length) continue;
     // Keys often share a prefix, so this compares from their ends.
     let at = key.length - 1;

@@ -74,7 +74,7 @@ export class NameResolver {
     return withCatalog(async () => {
       const owners: NameOwner[] = [];
       for await (const log of this.#catalog.partitioned.list()) owners.push(log);
-      for (let from = {}, hasMore = true; hasMore; ) {
+      for (let from = {}, hasMore = true; hasMore;) {
         const page = await this.#catalog.list(from);
         owners.push(...page.logs);
         const last = page.logs.at(-1)?.name;

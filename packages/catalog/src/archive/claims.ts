@@ -146,7 +146,7 @@ export class Claims {
    */
   async takeOver(bucket: Bucket): Promise<number> {
     const { signal } = this.#with;
-    for (let deleted = 0; ; ) {
+    for (let deleted = 0; ;) {
       const stored = await this.read({ isCurrent: true });
       if (stored === undefined) return deleted;
       const { foreign } = await this.#list(stored.record, bucket);

@@ -50,7 +50,7 @@ export class LogComparison {
   async run(): Promise<replicasV1.VerifiedLog> {
     const bounds = await this.#bounds();
     const endOffset = Math.max(0, ...bounds.map((answer) => answer.endOffset));
-    for (let hasMore = true; hasMore && this.#offset < endOffset; ) hasMore = await this.#step(endOffset);
+    for (let hasMore = true; hasMore && this.#offset < endOffset;) hasMore = await this.#step(endOffset);
     if (this.#differences.isFull && this.#offset < endOffset) this.#omit('', 'there are too many differences');
     else if (bounds.length > 0 && !bounds.some(({ isConfirmed }) => isConfirmed)) {
       this.#omit('', 'the log has no leader that confirms its end');

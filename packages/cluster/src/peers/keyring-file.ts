@@ -20,8 +20,7 @@ export interface NodeKeys {
 
 /** A change of a node's keys. */
 export type KeyChange =
-  | { readonly kind: 'install'; readonly key: Uint8Array }
-  | { readonly kind: 'use' | 'remove'; readonly id: string };
+  { readonly kind: 'install'; readonly key: Uint8Array } | { readonly kind: 'use' | 'remove'; readonly id: string };
 
 /** A line of the file: a key, a comment, or blank. */
 interface Line {

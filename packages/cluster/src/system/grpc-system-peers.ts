@@ -74,8 +74,7 @@ async function asked<T>(answer: Promise<T>): Promise<T> {
 }
 
 type Outcome<T> =
-  | { readonly $case: string; readonly value: T }
-  | { readonly $case: 'failure'; readonly value: systemV1.Failure };
+  { readonly $case: string; readonly value: T } | { readonly $case: 'failure'; readonly value: systemV1.Failure };
 
 /** @throws KvError that the leader has answered with */
 function answerOf<T>({ outcome }: { readonly outcome: Outcome<T> | undefined }): T {

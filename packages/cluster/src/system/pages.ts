@@ -7,7 +7,7 @@ export async function* pagesOf(
   range: RangeOptions,
   { store, clock }: { readonly store: Pick<SystemStore, 'range'>; readonly clock: Clock },
 ): AsyncGenerator<Page, void, undefined> {
-  for (let options = range; ; ) {
+  for (let options = range; ;) {
     const page = await store.range(options);
     yield page;
     if (!page.hasMore) return;

@@ -1,5 +1,5 @@
 import { type Envelope, memberId } from '@commitlog/raft';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { FrameDecoder } from '../../src/peers/frame-decoder.js';
 import { frameOfHeartbeat, frameOfPacket } from '../../src/peers/json-frames.js';
@@ -86,7 +86,7 @@ describe('packed frames', () => {
     }
   });
 
-  it('never change a message, in any sequence of groups, members and terms', () => {
+  it('never change a message, in any sequence of groups, members and terms', async () => {
     const count = fc.constantFrom(1, 2, 2 ** 31, 2 ** 53 - 2);
     const mostly = <T>(usual: T, other: T) => fc.constantFrom(usual, usual, usual, usual, other);
     const names = {
@@ -132,7 +132,7 @@ describe('packed frames', () => {
     );
     const packets = fc.array(few(fc.record({ group: mostly('g', 'h'), message })), { minLength: 20, maxLength: 40 });
     let withoutJson = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(packets, (sent) => {
         const { carry } = connection();
         for (const packet of sent) {

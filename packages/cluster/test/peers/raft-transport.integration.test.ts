@@ -23,7 +23,13 @@ describe.each(kinds)('the transport over $kind', ({ isFramed }) => {
     pair: async () => {
       const [a, b] = await pair(isFramed);
       nodes = [a, b];
-      return { a, b, close: async () => void (await Promise.all([a.stop(), b.stop()])) };
+      return {
+        a,
+        b,
+        close: async () => {
+          await Promise.all([a.stop(), b.stop()]);
+        },
+      };
     },
     settle: async () => {
       const [a, b] = nodes as [Node, Node];
@@ -85,7 +91,9 @@ describe.each(kinds)('a link to a peer over $kind', ({ isFramed }) => {
   it('connects again, and reports no peer, when all connections are reset', async () => {
     const { addresses, a, b } = await started(isFramed);
     const relays = await Promise.all([a, b].map(relayTo));
-    onTestFinished(async () => void (await Promise.all(relays.map((relay) => relay.stop()))));
+    onTestFinished(async () => {
+      await Promise.all(relays.map((relay) => relay.stop()));
+    });
     for (const [at, { name }] of [a, b].entries()) addresses.set(name, relays[at]!.address);
     await Promise.all([a.flush(b), b.flush(a)]);
     const got = heardBy(b);
@@ -274,7 +282,9 @@ async function pair(isFramed: boolean): Promise<[Node, Node]> {
 async function started(isFramed: boolean): Promise<{ addresses: Map<string, string>; a: Node; b: Node }> {
   const addresses = new Map<string, string>();
   const [a, b] = [await Node.start('a', addresses, { isFramed }), await Node.start('b', addresses, { isFramed })];
-  onTestFinished(async () => void (await Promise.all([a.stop(), b.stop()])));
+  onTestFinished(async () => {
+    await Promise.all([a.stop(), b.stop()]);
+  });
   return { addresses, a, b };
 }
 

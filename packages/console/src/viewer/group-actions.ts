@@ -76,7 +76,7 @@ export function replayGroup(group: string): Action {
         const done = `Replayed at least ${lettersText(replayed)}.${notes()}`;
         throw new Error(`${done} Then the replay failed: ${cause.message}`, { cause });
       };
-      for (let next: string | undefined = ''; next !== undefined; ) {
+      for (let next: string | undefined = ''; next !== undefined;) {
         const result: ActionResults['replay-group'] = await server
           .act('replay-group', { ...parameters, after: next }, signal)
           .catch(failWithCounts);

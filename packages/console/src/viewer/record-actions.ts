@@ -87,7 +87,7 @@ async function collect(
   const limit = Number(parameters.limit);
   let place: Parameters = /^(start|\d+)$/.test(from) ? { offset: from } : { timeMs: String(Date.parse(from)) };
   let file = new Blob();
-  for (let count = 0; ; ) {
+  for (let count = 0; ;) {
     const { records, ranges, logId } = await server.get(
       'download',
       { log, text, ...(fields && { fields }), ...place },

@@ -181,7 +181,7 @@ export class RecordList {
     let missing: number | undefined;
     /** End of the requested last records. In a compacted log, they span any number of offsets. */
     let lastEnd: number | undefined;
-    for (let shown = 0; ; ) {
+    for (let shown = 0; ;) {
       const answer = await this.#server.get('records', { log: this.#log, ...place }, signal);
       const { records, next, end, logId, offsets, lineage } = answer;
       const skipped = missing === undefined ? 0 : next - records.length - missing;

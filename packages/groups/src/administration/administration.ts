@@ -349,7 +349,7 @@ export class GroupAdministration {
   /** The records of all groups, ordered by name. Jumps over the cursors between them. */
   async *#records(prefix: string, afterGroup: string): AsyncGenerator<KeyValue, void, undefined> {
     const options = { prefix: groupKeys.group(prefix), limit: 1, ...ownCopy };
-    for (let after = groupKeys.group(afterGroup); ; ) {
+    for (let after = groupKeys.group(afterGroup); ;) {
       const [entry] = (await this.#with.store.range({ ...options, after })).entries;
       if (entry === undefined) return;
       const { kind, group } = parseGroupKey(entry.key);

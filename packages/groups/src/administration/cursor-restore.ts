@@ -80,7 +80,7 @@ export class CursorRestore {
 
   /** The cursor and those of `<group>.replay`, or an empty list if the restore is finished. */
   async #cursorsOf(group: string, wanted: groupsV1.RestoredCursor): Promise<readonly Restored[]> {
-    const { log: name, logId, metadata, takesReplays, replays = [] } = wanted;
+    const { log: name, logId, metadata, takesReplays, replays } = wanted;
     if (Buffer.byteLength(metadata) > kafkaLimits.metadataBytes) {
       throw invalid('metadata', `expected at most ${kafkaLimits.metadataBytes} bytes`);
     }
@@ -116,7 +116,7 @@ export class CursorRestore {
 /** What a group and `<group>.replay` knew of the dead letters of one log. */
 function groupsToRestore(
   name: string,
-  { logId, isRepeating = false, replays = [] }: groupsV1.RestoredCursor,
+  { logId, isRepeating = false, replays }: groupsV1.RestoredCursor,
 ): readonly [own: GroupToRestore, ofReplay: GroupToRestore] {
   const offset = (value: bigint): number => requireInteger('replays', value);
   const rangeOf = (range: groupsV1.LetterRange) => [offset(range.firstOffset), offset(range.nextOffset)] as const;

@@ -34,7 +34,7 @@ export async function findRepeated(
   const read = rangeReader(session, log, end);
   for (const [start, partEnd] of remainingOf([first, end], superseded)) {
     let afterOwn = start;
-    for (let next = start; next < partEnd; ) {
+    for (let next = start; next < partEnd;) {
       if (next > first && isLate()) return partial(next);
       const page = await read([next, partEnd]);
       if (page.next === next) break;

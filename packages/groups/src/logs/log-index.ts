@@ -189,7 +189,7 @@ export class LogIndex {
     const { signal } = this.#closed;
     const found = new Set([defaultLog]);
     let from: number | undefined;
-    for (let after: string | undefined, hasMore = true; hasMore; ) {
+    for (let after: string | undefined, hasMore = true; hasMore;) {
       const page = await store.range({
         ...{ prefix: prefixes.logs, limit: pageLogs, signal },
         // The first page shows how recent this node's copy must be.

@@ -51,7 +51,7 @@ export async function beginEpoch(
   ends: Ends,
   { store, clock }: { readonly store: SystemStore; readonly clock: Clock },
 ): Promise<void> {
-  for (let done = 0; done < ends.length; ) {
+  for (let done = 0; done < ends.length;) {
     const stored = await store.get(keys.epoch);
     const content = epochContent(ends.slice(done, done + pageKeys), clock.wallMs(), numberIn(stored));
     const { succeeded } = await store.transact({

@@ -57,7 +57,7 @@ export function assign({
     else free.push(log);
   }
   // Balancing can make room for logs that were left out.
-  for (let before = -1; free.length !== before; ) {
+  for (let before = -1; free.length !== before;) {
     before = free.length;
     free = addFree(free, all, logsMax);
     if (canMove) balance(all);

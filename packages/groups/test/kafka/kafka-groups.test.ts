@@ -92,7 +92,7 @@ it('lists groups with any name once, page by page', async () => {
   const commits = [{ log: ids[0]!, offset: 1, metadata: '' }];
   await system.result(Promise.all(names.map((name) => groups.coordinator.kafka.commit(name, tool, commits))));
   const listed: string[] = [];
-  for (let after: string | undefined; after !== ''; ) {
+  for (let after: string | undefined; after !== '';) {
     const page = await groups.result((of, principal) =>
       of.list({ prefix: '', after: after ?? '', limit: 2 }, principal),
     );

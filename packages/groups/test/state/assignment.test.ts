@@ -24,7 +24,7 @@ function balancedSlowly(members: readonly Candidate[], owners: ReadonlyMap<strin
   }));
   const takerOf = (log: string) =>
     all.filter((each) => each.logs.has(log)).sort((one, other) => one.has.length - other.has.length)[0]!;
-  for (let giving = all; giving.length > 0; ) {
+  for (let giving = all; giving.length > 0;) {
     const given = giving.filter(({ has }) => {
       const at = has.findLastIndex((log) => has.length - takerOf(log).has.length >= 2);
       if (at >= 0) takerOf(has[at]!).has.push(...has.splice(at, 1));

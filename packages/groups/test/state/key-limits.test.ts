@@ -53,7 +53,8 @@ it('reports the use of the limit at once, and within a minute after deletions', 
   for (const group of names)
     await groups.result((administration, principal) => administration.delete({ group }, principal));
   await system.pass(60_000);
-  void rounds.limitUse;
+  // The first read starts a new count.
+  expect(rounds.limitUse.max).toBe(40);
   await system.pass(1000);
   expect(rounds.limitUse.used).toBeLessThan(5);
 });

@@ -106,7 +106,7 @@ export function readFseTable(input: Input, tableBitsMax: number, symbolMax: numb
   const bits = read(4) + 5;
   check(bits <= tableBitsMax, 'a smaller FSE table');
   const counts: number[] = [];
-  for (let left = 1 << bits; left > 0; ) {
+  for (let left = 1 << bits; left > 0;) {
     check(counts.length <= symbolMax, 'fewer FSE symbols');
     // The lowest values take one bit less.
     const width = highestBit(left + 1);
@@ -115,7 +115,7 @@ export function readFseTable(input: Input, tableBitsMax: number, symbolMax: numb
     if (value >= shortValues && read(1) === 1) value += (1 << width) - shortValues;
     counts.push(value - 1);
     left -= Math.abs(value - 1);
-    for (let zeros = value === 1 ? 3 : 0; zeros === 3 && counts.length <= symbolMax; ) {
+    for (let zeros = value === 1 ? 3 : 0; zeros === 3 && counts.length <= symbolMax;) {
       zeros = read(2);
       for (let i = 0; i < zeros; i += 1) counts.push(0);
     }

@@ -71,7 +71,7 @@ export function decompressZstd(input: Input, output: Output): void {
   output.requireFit(declared);
   const start = output.length;
   const blocks = new CompressedBlocks(output);
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     output.countBlock();
     const header = input.uint(3);
     const [type, size] = [(header >> 1) & 3, header >> 3];

@@ -87,7 +87,7 @@ async function connection(random: SeededRandom): Promise<boolean> {
     framed(mutated(random.pick(requests), random)),
     mutated(framed(random.pick(requests)), random),
   ];
-  for (let rest = Buffer.concat(frames); rest.length > 0; ) {
+  for (let rest = Buffer.concat(frames); rest.length > 0;) {
     const length = random.below(100);
     target.receive(rest.subarray(0, length));
     rest = rest.subarray(length);

@@ -12,8 +12,7 @@ export interface TransactionOf<Bytes> {
 }
 
 export type ConditionOf<Bytes> =
-  | { readonly key: string; readonly modRevision: number }
-  | { readonly key: string; readonly value: Bytes };
+  { readonly key: string; readonly modRevision: number } | { readonly key: string; readonly value: Bytes };
 
 export type OperationOf<Bytes> =
   | { readonly kind: 'get'; readonly key: string }

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ByteReader, ByteWriter } from '../../src/state/bytes.js';
 import type { Command } from '../../src/state/command.js';
@@ -14,8 +14,8 @@ function given(command: Command<string>): Command<Uint8Array> {
 }
 
 describe('the encoding of commands', () => {
-  it('keeps every command', () => {
-    fc.assert(
+  it('keeps every command', async () => {
+    await fc.assert(
       fc.property(steps, (random) => {
         for (const { command } of random) {
           const writer = new ByteWriter();
@@ -32,8 +32,8 @@ describe('the encoding of commands', () => {
     expect(() => decodeCommand(Buffer.from([1, 0, 0, 1, 2, 5]))).toThrow('found the end of 6 bytes');
   });
 
-  it('keeps every whole number', () => {
-    fc.assert(
+  it('keeps every whole number', async () => {
+    await fc.assert(
       fc.property(fc.maxSafeNat(), (number) => {
         const writer = new ByteWriter();
         writer.number(number);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Command, ConditionOf, Moment, OperationOf, TransactionOf } from '../../src/state/command.js';
 import type { HistoryLimits } from '../../src/state/history.js';
 import type { KvState } from '../../src/state/kv-state.js';

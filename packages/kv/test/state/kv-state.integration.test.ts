@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Command } from '../../src/state/command.js';
 import { KvState } from '../../src/state/kv-state.js';
@@ -14,7 +14,7 @@ const put = (key: string, value: string): Command<string> => ({
 });
 
 describe('KvState', () => {
-  it('gives the same answers as a simple model', () => {
+  it('gives the same answers as a simple model', async () => {
     const check = (given: Parameters<typeof timed>[0]): void => {
       const [state, model] = [new KvState(limits), new Model()];
       for (const { command, moment: at } of timed(given))
@@ -24,10 +24,10 @@ describe('KvState', () => {
         [...model.entries.values()].sort((one, other) => (one.key < other.key ? -1 : 1)),
       );
     };
-    fc.assert(fc.property(steps, check), { numRuns: 500 });
+    await fc.assert(fc.property(steps, check), { numRuns: 500 });
   });
 
-  it('continues identically from a snapshot, whose encoding other commands interrupt', () => {
+  it('continues identically from a snapshot, whose encoding other commands interrupt', async () => {
     const check = (given: Parameters<typeof timed>[0], before: number): void => {
       const state = new KvState(limits);
       const all = [...timed(given)];
@@ -41,7 +41,7 @@ describe('KvState', () => {
       expect(encoded(other)).toEqual(encoded(state));
       expect(other.bytes).toBe(state.bytes);
     };
-    fc.assert(fc.property(steps, fc.nat(40), check), { numRuns: 500 });
+    await fc.assert(fc.property(steps, fc.nat(40), check), { numRuns: 500 });
   });
 
   it('refuses a transaction that reads more than fits into an answer', () => {
@@ -57,7 +57,7 @@ describe('KvState', () => {
     expect(state.apply(read(8), moment)).toEqual({ kind: 'refused', reason: 'too-large' });
   });
 
-  it('keeps one change for each revision, with all events in order', () => {
+  it('keeps one change for each revision, with all events in order', async () => {
     const check = (given: Parameters<typeof timed>[0]): void => {
       const state = new KvState({ ...limits, historyMs: 2 ** 40 });
       const keys = new Map<string, unknown>();
@@ -70,7 +70,7 @@ describe('KvState', () => {
       }
       expect(new Map([...state.from('')].map((entry) => [entry.key, entry]))).toEqual(keys);
     };
-    fc.assert(fc.property(steps, check), { numRuns: 300 });
+    await fc.assert(fc.property(steps, check), { numRuns: 300 });
   });
 
   it('refuses to grow beyond the limit, but replaces and deletes keys', () => {

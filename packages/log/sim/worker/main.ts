@@ -24,5 +24,5 @@ async function work(request: ShardRequest): Promise<void> {
     flipsDetected: bitFlips?.detected ?? 0,
     flipFailures: bitFlips?.failures ?? [],
   };
-  process.send?.(report, undefined, undefined, () => process.disconnect());
+  process.send?.(report, undefined, undefined, () => process.disconnect?.());
 }

@@ -36,7 +36,7 @@ export const readingCases: readonly ConformanceCase[] = [
       assert(log.segments.length > 3);
       for (const maxBytes of [1, 1500, 2500, 1 << 20]) {
         const indexes: number[] = [];
-        for (let slice = await log.read({ from: 'start', maxBytes }); slice.bytes.length > 0; ) {
+        for (let slice = await log.read({ from: 'start', maxBytes }); slice.bytes.length > 0;) {
           indexes.push(...indexesIn(slice.bytes));
           slice = await log.read({ from: slice.next, maxBytes });
         }

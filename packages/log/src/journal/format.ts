@@ -200,7 +200,7 @@ function blocksIn(file: Buffer): FoundBlocks {
 }
 
 function decodeEntries(round: Buffer, logs: Map<string, LogWrites>): void {
-  for (let at = 0; at < round.length; ) {
+  for (let at = 0; at < round.length;) {
     const start = at + entryHeaderBytes + round.readUInt16LE(at);
     const end = start + round.readUInt32LE(at + 2);
     const name = round.toString('utf8', at + entryHeaderBytes, start);

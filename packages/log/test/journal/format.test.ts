@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   blockBytes,
@@ -28,9 +28,9 @@ function positionsIn(...blocks: Buffer[]) {
 const short = Buffer.from('short');
 const long = Buffer.alloc(2 * blockBytes, 'long');
 
-it('returns the writes of a round, wherever they meet the ends of blocks', () => {
+it('returns the writes of a round, wherever they meet the ends of blocks', async () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 9000 }), { minLength: 1, maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(sizes, (lengths) => {
       const writes = lengths.map((length, at) => [2 ** 32 + at, Buffer.alloc(length, `write ${at}`)] as const);
       const found = decodeJournal(round(1, 1, ...writes))

@@ -38,7 +38,9 @@ async function node(
   };
   const syncsOf = async (run: () => Promise<unknown>): Promise<string[]> => {
     const paths: string[] = [];
-    disk.onOperation = ({ method, path }) => void (method === 'sync' && paths.push(path));
+    disk.onOperation = ({ method, path }) => {
+      if (method === 'sync') paths.push(path);
+    };
     await run();
     return paths;
   };

@@ -104,18 +104,18 @@ export class Membership {
 
   /** This member, as others see it. */
   get self(): Member {
-    return this.#running.self;
+    return this.#requireRunning().self;
   }
 
   /**
    * All known members, including this one and those that failed or left and are still remembered.
    */
   members(): Member[] {
-    return this.#running.members();
+    return this.#requireRunning().members();
   }
 
   member(name: string): Member | undefined {
-    return this.#running.member(name);
+    return this.#requireRunning().member(name);
   }
 
   /**
@@ -123,12 +123,12 @@ export class Membership {
    * `awarenessMaxMultiplier` − 1.
    */
   get healthScore(): number {
-    return this.#running.healthScore;
+    return this.#requireRunning().healthScore;
   }
 
   get counters(): Readonly<Counters & EnvelopeCounters & { streamsRefused: number }> {
     const streamsRefused = this.#exchanges instanceof TcpExchanges ? this.#exchanges.refused : 0;
-    return { ...this.#running.counters, ...this.#envelope.counters, streamsRefused };
+    return { ...this.#requireRunning().counters, ...this.#envelope.counters, streamsRefused };
   }
 
   /**
@@ -153,7 +153,7 @@ export class Membership {
    */
   async join(addresses: readonly Address[]): Promise<number> {
     checkPlaces(addresses, this.#settings.membersMax);
-    void this.#running;
+    this.#requireRunning();
     this.#joinsMade += 1;
     const join = this.#joinsMade;
     const ended = new Promise<number>((resolve) => this.#joins.set(join, resolve));
@@ -175,7 +175,7 @@ export class Membership {
    * @throws MembershipError `ERR_MEMBERSHIP_TAGS` if the tags are invalid
    */
   setTags(tags: Tags): void {
-    void this.#running;
+    this.#requireRunning();
     this.#step({ kind: 'set-tags', tags });
   }
 
@@ -186,7 +186,7 @@ export class Membership {
    *   this member listens on
    */
   setAddress(address: Address): void {
-    void this.#running;
+    this.#requireRunning();
     const { local } = this.#binding!.socket;
     checkBinding(local, address, this.isSealed);
     this.#step({ kind: 'set-address', address: advertisedAddress(local, address) });
@@ -214,7 +214,7 @@ export class Membership {
     return this.stop();
   }
 
-  get #running(): MembershipCore {
+  #requireRunning(): MembershipCore {
     if (this.#core !== undefined) return this.#core;
     throw new MembershipError('ERR_MEMBERSHIP_STOPPED', `${this.#init.name} is not running: call start() and await it`);
   }

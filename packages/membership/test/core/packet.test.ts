@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ipBytes, ipText } from '../../src/core/address.js';
 import { incarnationMax } from '../../src/core/member.js';
@@ -22,8 +22,8 @@ const message: fc.Arbitrary<Message> = fc.oneof(
   fc.record({ kind: fc.constant('left'), about: name, incarnation }),
 );
 
-test('decodes exactly what was encoded', () => {
-  fc.assert(
+test('decodes exactly what was encoded', async () => {
+  await fc.assert(
     fc.property(
       name,
       name,
@@ -50,8 +50,12 @@ function plainBytes(each: Message): object {
   return each.kind === 'alive' ? { ...each, tagBytes: [...each.tagBytes] } : each;
 }
 
-test('never throws on random bytes', () => {
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 1_400 }), (bytes) => void decodePacket(bytes)));
+test('never throws on random bytes', async () => {
+  await fc.assert(
+    fc.property(fc.uint8Array({ maxLength: 1_400 }), (bytes) => {
+      decodePacket(bytes);
+    }),
+  );
 });
 
 test('the largest piece of news fits into one packet', () => {
@@ -67,11 +71,11 @@ test('the largest piece of news fits into one packet', () => {
   expect(packet.add(encodeMessage(news))).toBe(true);
 });
 
-test('tags have one encoding, which decodes to the same tags', () => {
+test('tags have one encoding, which decodes to the same tags', async () => {
   const value = fc.oneof(fc.string({ maxLength: 20, unit: 'binary' }), fc.double({ noNaN: true }), fc.boolean());
   const wellFormed = (text: string): boolean => Buffer.from(text).toString() === text;
   const key = fc.string({ maxLength: 20 }).filter(wellFormed);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.dictionary(key, value, { maxKeys: 8 }), (tags) => {
       const texts = Object.values(tags).filter((each) => typeof each === 'string');
       fc.pre(texts.every(wellFormed));

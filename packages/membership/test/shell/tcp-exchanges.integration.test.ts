@@ -36,7 +36,7 @@ async function rawSocket(port: number): Promise<{ socket: Socket; received: Buff
   const received: Buffer[] = [];
   let isClosed = false;
   socket
-    .on('data', (bytes) => received.push(bytes))
+    .on('data', (bytes: Buffer) => received.push(bytes))
     .on('close', () => (isClosed = true))
     .on('error', () => {});
   await new Promise((done) => socket.once('connect', done));

@@ -211,7 +211,10 @@ export class Life {
       () => this.propose(2),
       () => this.propose(),
       // In several batches of one turn.
-      () => this.propose(5, (proposed) => void (proposed > 2 && this.change())),
+      () =>
+        this.propose(5, (proposed) => {
+          if (proposed > 2) this.change();
+        }),
       () => this.read(),
       () => this.snapshot(),
       () => this.change(),

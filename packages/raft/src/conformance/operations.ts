@@ -22,7 +22,7 @@ export function meta(index: Index, term: Term, id = `snapshot ${index}`): Snapsh
 export async function readAll(storage: RaftStorage): Promise<string[]> {
   const { start, lastIndex } = await storage.load();
   const found: string[] = [];
-  for (let next = start.index + 1; next <= lastIndex; ) {
+  for (let next = start.index + 1; next <= lastIndex;) {
     const entries = await storage.read(next, lastIndex, 64);
     assert.ok(entries.length > 0, `there is an entry ${next}`);
     for (const { index, term, data } of entries) found.push(`${index}/${term} ${new TextDecoder().decode(data)}`);

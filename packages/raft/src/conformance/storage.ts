@@ -115,7 +115,7 @@ export function storageConformance(under: StorageUnderTest): ConformanceCase[] {
         assert.deepEqual([state.snapshot?.index, state.start, state.lastIndex], [3, { index: 2, term: 1 }, 4]);
         assert.deepEqual(await readAll(again), described(entry(3, 2), entry(4, 2)));
         const parts: number[] = [];
-        for (let offset = 0; ; ) {
+        for (let offset = 0; ;) {
           const part = await again.readSnapshot('snapshot 3', offset, 300);
           assert.ok(part !== null);
           parts.push(...part.data);

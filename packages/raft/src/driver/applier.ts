@@ -198,7 +198,7 @@ export class Applier {
   /** Returns whether the snapshot was available. */
   async #restore(snapshot: SnapshotMeta): Promise<boolean> {
     const parts: Uint8Array[] = [];
-    for (let offset = 0; ; ) {
+    for (let offset = 0; ;) {
       const part = await this.#storage.readSnapshot(snapshot.id, offset, bytesMax);
       if (part === null) return false;
       parts.push(part.data);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { majorityIndex, majorityOf, majorityVote } from '../../src/core/quorum.js';
 import { type MemberId, memberId } from '../../src/index.js';
@@ -7,8 +7,8 @@ const voters: MemberId[] = Array.from({ length: 7 }, (_, at) => memberId(`n${at}
 
 // openraft 1802: an optimised quorum index that lost its order. This compares the result with the
 // definition.
-test('the quorum index is the highest that a majority has reached', () => {
-  fc.assert(
+test('the quorum index is the highest that a majority has reached', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(20), { minLength: 1, maxLength: 7 }), (matches) => {
       const some = voters.slice(0, matches.length);
       const found = majorityIndex(some, (voter) => matches[some.indexOf(voter)]!);
@@ -19,8 +19,8 @@ test('the quorum index is the highest that a majority has reached', () => {
   );
 });
 
-test('votes are won or lost exactly when the missing ones cannot change the result', () => {
-  fc.assert(
+test('votes are won or lost exactly when the missing ones cannot change the result', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom(true, false, undefined), { minLength: 1, maxLength: 7 }), (votes) => {
       const some = voters.slice(0, votes.length);
       const result = majorityVote(some, (voter) => votes[some.indexOf(voter)]);

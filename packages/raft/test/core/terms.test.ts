@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Terms } from '../../src/core/terms.js';
 
@@ -10,8 +10,8 @@ const operation = fc.oneof(
   fc.record({ kind: fc.constant('compact' as const), at: fc.nat(30) }),
 );
 
-test('runs of terms answer like a plain list, for any history of a log', () => {
-  fc.assert(
+test('runs of terms answer like a plain list, for any history of a log', async () => {
+  await fc.assert(
     fc.property(fc.array<Operation>(operation, { maxLength: 60 }), (operations) => {
       const terms = new Terms({ index: 0, term: 0 }, [], 0);
       const plain = [0];

@@ -196,7 +196,10 @@ test('frequent snapshots do not restart a transfer', async () => {
   const follower = rig.groups[at]!;
   const receive = follower.receive.bind(follower);
   let late: Parameters<typeof receive>[0][] = [];
-  follower.receive = (message) => void (message.kind === 'snapshot-chunk' ? late.push(message) : receive(message));
+  follower.receive = (message) => {
+    if (message.kind === 'snapshot-chunk') late.push(message);
+    else receive(message);
+  };
   rig.network.reconnect('abc'[at]!);
   for (let round = 0; round < 500 && rig.machines[at]!.restores === 0; round++) {
     await burst(5);

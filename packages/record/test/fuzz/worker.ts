@@ -18,7 +18,7 @@ async function run({ seed, first, cases }: Assignment): Promise<void> {
     const tally = runCases(seed, from, Math.min(end, from + casesPerTally));
     await new Promise<void>((sent) => process.send!(tally, undefined, undefined, () => sent()));
   }
-  process.disconnect();
+  process.disconnect?.();
 }
 
 function runCases(seed: number, from: number, end: number): Tally {

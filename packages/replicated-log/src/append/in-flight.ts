@@ -28,10 +28,6 @@ export interface BatchPosition {
 export interface AppendResult extends BatchPosition {
   /** Whether it was in the log already, because its producer had sent it before. */
   readonly isDuplicate: boolean;
-  /** @deprecated use `baseOffset` */
-  readonly offset: number;
-  /** @deprecated use `appendTime` */
-  readonly time: number;
 }
 
 /** A batch that a leader proposes, until it is applied. */

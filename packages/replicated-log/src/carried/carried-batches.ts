@@ -96,7 +96,7 @@ export class CarriedBatches implements ReadableLog {
   }
 
   async *slices({ from, ...limits }: FollowRequest): AsyncGenerator<Slice, void, undefined> {
-    for (let cursor = from; ; ) {
+    for (let cursor = from; ;) {
       limits.signal?.throwIfAborted();
       const slice = await this.read({ from: cursor, ...limits });
       if (slice.bytes.length === 0) return;

@@ -144,7 +144,7 @@ export class MoveSource implements MovedLog {
   }
 
   async *#read(first: Index, last: Index): AsyncGenerator<Buffer, void, undefined> {
-    for (let next = first; next <= last; ) {
+    for (let next = first; next <= last;) {
       const reads: Promise<Buffer[]>[] = [];
       while (next <= last && reads.length < readingMax) {
         const end = Math.min(this.#with.carried.partOf(next)?.end.index ?? last, last);

@@ -62,7 +62,7 @@ export class Passes {
     }
     const { after, end } = piece;
     let from: ReadRequest['from'] = { offset: after.nextOffset };
-    for (let offset = after.nextOffset; offset < end.nextOffset; ) {
+    for (let offset = after.nextOffset; offset < end.nextOffset;) {
       const { bytes, next } = await this.#read({ from, maxBytes: readBytes, throughIndex: end.index });
       if (bytes.length === 0) {
         throw new Error(`expected the records up to offset ${end.nextOffset}, found those up to ${offset}`);

@@ -179,7 +179,7 @@ export class Run {
 
   async #scan(): Promise<void> {
     const seed = this.#with.random.uint32();
-    for (let firstShard = 0; firstShard < shardCount; ) {
+    for (let firstShard = 0; firstShard < shardCount;) {
       const keys = new KeyTable({ firstShard, bytesMax: this.#settings.keyBytesMax, seed });
       this.#passes.doneBytes = 0;
       for (const [at, piece] of this.#pieces.entries()) {

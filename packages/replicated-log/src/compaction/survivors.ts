@@ -203,7 +203,7 @@ export class Survivors {
 
   #pieceWith(ordinal: number): number {
     let low = 0;
-    for (let high = this.#tallies.length - 1; low < high; ) {
+    for (let high = this.#tallies.length - 1; low < high;) {
       const middle = (low + high + 1) >>> 1;
       if (this.#tallies[middle]!.firstOrdinal <= ordinal) low = middle;
       else high = middle - 1;

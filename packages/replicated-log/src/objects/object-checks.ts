@@ -51,7 +51,7 @@ export class ObjectChecks {
     const reader = await this.#read({ key, part: 'head', signal }, (bucket, stopped) =>
       ObjectReader.open(bucket, object, { signal: stopped }),
     );
-    for (let next = 0; next < reader.blocks.length; ) {
+    for (let next = 0; next < reader.blocks.length;) {
       const from = reader.blocks[next - 1]?.nextOffset;
       const { length } = await this.#read({ key, part: `block ${next}`, signal }, (_, stopped) =>
         reader.read({ from, bytesMax: requestBytes, signal: stopped }),

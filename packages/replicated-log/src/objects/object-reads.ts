@@ -53,7 +53,7 @@ export class ObjectReads implements ArchiveReads {
       for (const block of open.reader.blocks) {
         if (block.nextOffset <= wanted.beforeOffset) continue;
         window.advance(upcoming, open, block);
-        for (let at = 0; at < block.bytes; ) {
+        for (let at = 0; at < block.bytes;) {
           // Only the cache holds the block, because thousands of readers may pause here.
           const piece = await downloads.batchesOf(open, block, signal).then((all) => pieceOf(all, at, wanted));
           at = piece.end;
@@ -100,7 +100,7 @@ export class ObjectReads implements ArchiveReads {
   async *#walk(archive: Archive, { isWanted, order, signal }: Walk): AsyncGenerator<readonly ArchivedObject[], void> {
     // An index may name trimmed children, which may be deleted.
     const isVisited = (object: ArchivedObject): boolean => object.nextOffset > archive.firstOffset && isWanted(object);
-    for (let upcoming = archive.objects.filter(isVisited); upcoming.length > 0; ) {
+    for (let upcoming = archive.objects.filter(isVisited); upcoming.length > 0;) {
       if (order !== undefined) upcoming.sort(order);
       const first = upcoming[0]!;
       if (first.level === 0) yield upcoming;

@@ -155,7 +155,7 @@ export class ProducerWindow {
 
   *[Symbol.iterator](): Generator<RememberedBatch, void, undefined> {
     const reader = new PackedReader(this.#packed);
-    for (let batch = readHead(reader).before; reader.at < this.#packed.length; ) {
+    for (let batch = readHead(reader).before; reader.at < this.#packed.length;) {
       batch = readBatch(reader, batch);
       yield new Remembered(batch);
     }

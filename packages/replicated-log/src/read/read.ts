@@ -11,11 +11,7 @@ import type { DataSlice, Unwanted } from './data-slices.js';
  * end.
  */
 export type ReadFrom =
-  | 'start'
-  | 'end'
-  | { readonly offset: number }
-  | { readonly time: number }
-  | { readonly last: number };
+  'start' | 'end' | { readonly offset: number } | { readonly time: number } | { readonly last: number };
 
 export interface ReadOptions {
   readonly from: ReadFrom;

@@ -445,7 +445,7 @@ export class ServedLog {
     };
     const appended = await this.#with.appender.append(data, signal);
     const { baseOffset, term, appendTime, isDuplicate } = appended;
-    return { baseOffset, term, appendTime, isDuplicate, offset: baseOffset, time: appendTime };
+    return { baseOffset, term, appendTime, isDuplicate };
   }
 
   /**

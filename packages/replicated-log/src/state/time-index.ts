@@ -64,7 +64,7 @@ export function highestTimeOf(batch: Buffer, appendTime: number): number {
   if (isCompressed(batch)) return unknown;
   let highest = Number.MIN_SAFE_INTEGER;
   try {
-    for (const walk = new RecordWalk(batch); walk.next(); ) {
+    for (const walk = new RecordWalk(batch); walk.next();) {
       // A record without a time has 0, and may be found by the time of its append.
       highest = Math.max(highest, walk.time === 0 ? Math.max(0, appendTime) : walk.time);
     }

@@ -180,7 +180,7 @@ async function isReadable(log: Log, index: Index): Promise<boolean> {
 /** The batches of a file, up to the first incomplete one: the power failed while it was written. */
 function wholeBatches(bytes: Buffer): Buffer[] {
   const found: Buffer[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     try {
       const length = checkBatch(bytes, at, { batchBytesMax: bytes.length - at });
       found.push(bytes.subarray(at, at + length));

@@ -77,7 +77,7 @@ async function around(log: Log, index: Index, from: Known, to: Known): Promise<r
  */
 async function nearest(log: Log, index: Index, limit: Known, side: 'before' | 'after'): Promise<Known> {
   const isBefore = side === 'before';
-  for (let at = index; isBefore ? at > limit.index : at < limit.index; ) {
+  for (let at = index; isBefore ? at > limit.index : at < limit.index;) {
     try {
       return { index: at, term: await log.termAt(at) };
     } catch (error) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ProducerView } from '../../src/append/producer-view.js';
 import type { Producer } from '../../src/producers/producer.js';
@@ -7,7 +7,7 @@ import { ProducerTable } from '../../src/producers/producer-table.js';
 const step = fc.record({ kind: fc.constantFrom('open', 'open', 'append', 'apply', 'rebuild'), pick: fc.nat(30) });
 const shown = (producer?: Producer): string => JSON.stringify(producer && [producer, [...producer.batches]]);
 
-test('equals a table with all proposals, however many of them are applied', () => {
+test('equals a table with all proposals, however many of them are applied', async () => {
   const steps = fc.array(step, { minLength: 100, maxLength: 120 });
   const property = fc.property(steps, fc.constantFrom(1, 3, 18), (all, max) => {
     const [applied, future] = [new ProducerTable(max), new ProducerTable(max)];
@@ -36,5 +36,5 @@ test('equals a table with all proposals, however many of them are applied', () =
       expect(listed(view)).toBe(listed(future));
     }
   });
-  fc.assert(property, { numRuns: 15, seed: 1 });
+  await fc.assert(property, { numRuns: 15, seed: 1 });
 });

@@ -150,7 +150,7 @@ test.each([
     small.map((step) => logs.disks[(at + step) % 3]!),
   );
   await logs.pass(5000);
-  for (let done = 0; done < 80; ) {
+  for (let done = 0; done < 80;) {
     const batch = encodeBatch(keyed(round(4).join(' ')));
     const refusal = await logs.settled(logs.logs[at]!.append(batch)).then(
       () => undefined,

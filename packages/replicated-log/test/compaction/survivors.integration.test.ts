@@ -1,5 +1,5 @@
 import { blankOf, compressBatch, encodeBatch, isTombstone, records, stampBatch } from '@commitlog/record';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { hashOf, KeyTable, shardCount } from '../../src/compaction/key-table.js';
 import { markedBefore, neededMarks } from '../../src/compaction/marks.js';
@@ -28,7 +28,7 @@ const recordsOf = (batches: readonly Buffer[]) =>
 
 function compacted(batches: readonly Buffer[], rules: SurvivalRules, bytesMax: number) {
   const survivors = new Survivors(rules);
-  for (let firstShard = 0; firstShard < shardCount; ) {
+  for (let firstShard = 0; firstShard < shardCount;) {
     const keys = new KeyTable({ firstShard, bytesMax, seed: 7 });
     for (const [at, batch] of batches.entries()) {
       survivors.scan(batch, keys);
@@ -46,11 +46,11 @@ function compacted(batches: readonly Buffer[], rules: SurvivalRules, bytesMax: n
   return { survivors, kept };
 }
 
-test('keeps what a simple model keeps, with any amount of memory', () => {
+test('keeps what a simple model keeps, with any amount of memory', async () => {
   const key = fc.constantFrom('-', '', 'a', 'b', 'ab', 'abcd', 'abcde', 'c', 'd', 'e', 'f');
   const record = fc.tuple(key, fc.constantFrom('', '=', '=1', `=${'x'.repeat(200)}`)).map((parts) => parts.join(''));
   const texts = fc.array(fc.array(record, { minLength: 1, maxLength: 6 }), { minLength: 1, maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(texts, fc.nat(14), fc.nat(40), fc.nat(300), (written, youngAfterMs, expiredBefore, bytesMax) => {
       const batches = batchesOf(written);
       const all = recordsOf(batches);

@@ -18,8 +18,6 @@ test('answers every retry of a batch with the same position', async () => {
   const later = await logs.settled(send());
   const { term } = log.member.status;
   expect(first).toMatchObject({ baseOffset: 0, term, appendTime: expect.any(Number), isDuplicate: false });
-  const formerNames = { offset: first!.baseOffset, time: first!.appendTime };
-  expect(first).toMatchObject(formerNames);
   const again = { ...first, isDuplicate: true };
   expect([...atOnce, later]).toEqual([again, again, again]);
   await expectEverywhere(logs, ['0 tea', '1 milk']);
@@ -64,8 +62,8 @@ test('answers a retry after the leader died with the batch that the next leader 
   expect([answered, next.endOffset, next.member.isLeader]).toEqual([0, 0, true]);
   logs.heal();
   const [first, second] = await logs.settled(Promise.all(again));
-  expect(first).toMatchObject({ offset: 0, term });
-  expect(second).toMatchObject({ offset: 1, term: next.member.status.term });
+  expect(first).toMatchObject({ baseOffset: 0, term });
+  expect(second).toMatchObject({ baseOffset: 1, term: next.member.status.term });
   await logs.startAll();
   await expectEverywhere(logs, ['0 tea', '1 milk']);
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Producer } from '../../src/producers/producer.js';
 import { decodeProducers, encodeProducers } from '../../src/producers/producer-codec.js';
@@ -95,8 +95,8 @@ function led(actions: readonly (typeof action extends fc.Arbitrary<infer T> ? T 
 const runs = fc.tuple(fc.array(action, { maxLength: 60 }), fc.integer({ min: 1, max: 5 }));
 
 describe('the producer table', () => {
-  test('matches a table that keeps everything, in the same order', () => {
-    fc.assert(
+  test('matches a table that keeps everything, in the same order', async () => {
+    await fc.assert(
       fc.property(runs, ([actions, max]) => {
         const { table, naive } = led(actions, max);
         expect(listed(table)).toEqual(naive.known);
@@ -104,8 +104,8 @@ describe('the producer table', () => {
     );
   });
 
-  test('accepts the next batch of each producer, and recognises each remembered one', () => {
-    fc.assert(
+  test('accepts the next batch of each producer, and recognises each remembered one', async () => {
+    await fc.assert(
       fc.property(runs, ([actions, max]) => {
         const { table, naive } = led(actions, max);
         for (const { id, epoch, subject, batches } of naive.known) {
@@ -126,8 +126,8 @@ describe('the producer table', () => {
     );
   });
 
-  test('is unchanged after encoding and decoding, and after copying', () => {
-    fc.assert(
+  test('is unchanged after encoding and decoding, and after copying', async () => {
+    await fc.assert(
       fc.property(runs, ([actions, max]) => {
         const { table } = led(actions, max);
         const again = decodeProducers(encodeProducers(table), max);

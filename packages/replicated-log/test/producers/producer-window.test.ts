@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { batchesMax, type ProducerBatch, ProducerWindow } from '../../src/producers/producer-window.js';
 
-test('keeps its batches when several windows continue the same one', () => {
+test('keeps its batches when several windows continue the same one', async () => {
   const step = fc.record({ back: fc.constantFrom(1, 1, 1, 2), count: fc.integer({ min: 1, max: 500 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 150, maxLength: 200 }), (steps) => {
       const all = [{ window: ProducerWindow.empty, batches: [] as ProducerBatch[] }];
       for (const { back, count } of steps) {

@@ -337,7 +337,9 @@ test('a trim copies no segment of which only the header is still damaged', async
   await expect(storage.read(4, 4, 1)).rejects.toThrow(UnreadableError);
   expect(storage.log.damage).toHaveLength(2);
   const written: string[] = [];
-  damaged.onOperation = ({ method, path }) => void (method === 'write' && written.push(path));
+  damaged.onOperation = ({ method, path }) => {
+    if (method === 'write') written.push(path);
+  };
   const data = await stateAt(storage, 4);
   await storage.write([{ kind: 'save-snapshot', snapshot: meta(4, 1), data, logStart: 4 }]);
   expect(written.filter((path) => path.endsWith('.log'))).toEqual([]);

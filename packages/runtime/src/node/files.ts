@@ -115,7 +115,7 @@ class NodeFile implements OpenFile {
     this.#refuseIfClosed('write');
     this.#refuseUnlessByteCount('write', position);
     let rest = gathered(buffers);
-    for (let at = position; rest.length > 0; ) {
+    for (let at = position; rest.length > 0;) {
       const written = fs.writevSync(this.#descriptor, rest, at);
       rest = withoutFirst(rest, written);
       // A short write has met a limit: the next one names it.

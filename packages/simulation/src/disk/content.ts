@@ -28,7 +28,7 @@ export class Content {
   /** Fills `into` from `position` on. Returns the number of bytes that were available. */
   read(into: Uint8Array, position: number): number {
     const count = Math.max(0, Math.min(into.length, this.#length - position));
-    for (let done = 0; done < count; ) {
+    for (let done = 0; done < count;) {
       const page = this.#pages[pageOf(position + done)];
       const from = (position + done) % pageBytes;
       const length = Math.min(pageBytes - from, count - done);
@@ -41,7 +41,7 @@ export class Content {
 
   /** Writes `bytes` at `position`. A gap after the old end is filled with zeros. */
   write(bytes: Uint8Array, position: number): void {
-    for (let done = 0; done < bytes.length; ) {
+    for (let done = 0; done < bytes.length;) {
       const from = (position + done) % pageBytes;
       const length = Math.min(pageBytes - from, bytes.length - done);
       this.#writablePage(pageOf(position + done)).set(bytes.subarray(done, done + length), from);

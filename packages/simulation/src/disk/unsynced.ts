@@ -59,7 +59,7 @@ function piecesOf(changes: readonly Change[]): Change[] {
 
 function pagesOf({ position, bytes }: Extract<Change, { kind: 'write' }>): Change[] {
   const pieces: Change[] = [];
-  for (let from = 0; from < bytes.length; ) {
+  for (let from = 0; from < bytes.length;) {
     const end = Math.min(bytes.length, from + pageBytes - ((position + from) % pageBytes));
     pieces.push({ kind: 'write', position: position + from, bytes: bytes.subarray(from, end), seams: [] });
     from = end;

@@ -26,7 +26,7 @@ export async function bundleWorker(
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
     conditions: ['@commitlog/source'],
     outfile,
     // CommonJS dependencies load Node's modules with `require`, which ES modules do not have.

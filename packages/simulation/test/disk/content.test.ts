@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Content, pageBytes } from '../../src/disk/content.js';
 
@@ -20,8 +20,8 @@ function bytesOf(content: Content): Uint8Array {
   return bytes;
 }
 
-test('a content and its copies equal a plain array after any writes and truncations', () => {
-  fc.assert(
+test('a content and its copies equal a plain array after any writes and truncations', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 20 }), (steps) => {
       let content = new Content();
       let model = new Uint8Array(0);

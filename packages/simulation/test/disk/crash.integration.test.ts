@@ -1,5 +1,5 @@
 import type { OpenFile } from '@commitlog/runtime';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { pageBytes } from '../../src/disk/content.js';
 import { type Fault, faults, SeededRandom, SimulatedDisk } from '../../src/index.js';
@@ -350,7 +350,7 @@ describe('for any program', () => {
 
   test('a power cut keeps data up to the last `sync`, and names up to `syncDirectory`', async () => {
     await fc.assert(
-      fc.asyncProperty(program, async (steps) => {
+      fc.property(program, async (steps) => {
         const { target, names, durableNames } = await run(steps);
         expectSame(contents(target), modelled(names, 'cached'));
         expectSame(contents(target.clone()), modelled(names, 'cached'));
@@ -363,7 +363,7 @@ describe('for any program', () => {
 
   test('no fault loses anything once the files and their directory are synced', async () => {
     await fc.assert(
-      fc.asyncProperty(program, async (steps) => {
+      fc.property(program, async (steps) => {
         const { target, names } = await run(steps);
         for (const path of target.paths()) await (await target.files.open(path, 'read')).sync();
         await target.files.syncDirectory('/data');
@@ -376,7 +376,7 @@ describe('for any program', () => {
 
   test('no fault changes a synced file while others are not synced', async () => {
     await fc.assert(
-      fc.asyncProperty(program, async (steps) => {
+      fc.property(program, async (steps) => {
         const { target } = await run(steps);
         target.place('/safe', bytes('synced'));
         for (const state of target.crashStates({ random: new SeededRandom(1), variantsMax: 4 })) {
@@ -389,7 +389,7 @@ describe('for any program', () => {
 
   test('the used bytes are the sum of the lengths of the files', async () => {
     await fc.assert(
-      fc.asyncProperty(program, async (steps) => {
+      fc.property(program, async (steps) => {
         const { target, names } = await run(steps);
         const length = (files: Record<string, string>): number => Object.values(files).join('').length;
         expect(target.usedBytes).toBe(length(modelled(names, 'cached')));
@@ -402,7 +402,7 @@ describe('for any program', () => {
 
   test('a seed repeats the states in the same order, and reading them changes nothing', async () => {
     await fc.assert(
-      fc.asyncProperty(program, fc.string(), async (steps, seed) => {
+      fc.property(program, fc.string(), async (steps, seed) => {
         const { target } = await run(steps);
         const look = (): string => {
           const states = [...target.crashStates({ random: new SeededRandom(seed), variantsMax: 8 })];
@@ -417,7 +417,7 @@ describe('for any program', () => {
 
   test('each variant of a fault appears once', async () => {
     await fc.assert(
-      fc.asyncProperty(program, async (steps) => {
+      fc.property(program, async (steps) => {
         const { target } = await run(steps);
         for (const fault of ['torn', 'pages', 'names-lost'] as const) {
           const states = [...target.crashStates({ random: new SeededRandom(1), faults: [fault], variantsMax: 16 })];

@@ -5,7 +5,10 @@ import { runSwarm, type SwarmWorker } from '../../src/swarm/index.js';
 /** Reports each job as it is, and ends at job 13. */
 class Echo extends EventEmitter {
   postMessage(job: number): void {
-    queueMicrotask(() => void (job === 13 ? this.emit('exit', 7) : this.emit('message', job)));
+    queueMicrotask(() => {
+      if (job === 13) this.emit('exit', 7);
+      else this.emit('message', job);
+    });
   }
 
   async terminate(): Promise<void> {

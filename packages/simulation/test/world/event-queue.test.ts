@@ -1,9 +1,9 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { EventQueue } from '../../src/index.js';
 
-test('runs events in the order of their times, and then of their creation', () => {
-  fc.assert(
+test('runs events in the order of their times, and then of their creation', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(20), { maxLength: 200 }), (delays) => {
       const events = new EventQueue();
       const ran: { atMs: number; order: number }[] = [];

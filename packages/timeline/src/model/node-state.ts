@@ -151,14 +151,7 @@ export function changesBetween(before: NodeState, after: NodeState): Change[] {
 
 /** Appearance of a node during a period. */
 export type Look =
-  | 'leader'
-  | 'candidate'
-  | 'pre-candidate'
-  | 'follower'
-  | 'learner'
-  | 'paused'
-  | 'down'
-  | 'unreachable';
+  'leader' | 'candidate' | 'pre-candidate' | 'follower' | 'learner' | 'paused' | 'down' | 'unreachable';
 
 /** The appearance for a state; null before anything is known. */
 export function lookOf({ life, role, member, learners }: NodeState): Look | null {

@@ -102,7 +102,9 @@ function show(timeline: Timeline, live: Live | null): () => void {
   else {
     app.follow();
     // Time passes even without events.
-    setInterval(() => void (app.isFollowing && app.advanced()), 50);
+    setInterval(() => {
+      if (app.isFollowing) app.advanced();
+    }, 50);
   }
   return () => app.advanced();
 }

@@ -90,7 +90,9 @@ export class ClientConnections {
       if (attempts?.delete(attempt) && attempts.size === 0) this.#attempts.delete(address);
     };
     // The gRPC connection may have no call, and would still count as working.
-    const onSilent = (): void => void (isCurrent() && this.#grpc.get(address)?.());
+    const onSilent = (): void => {
+      if (isCurrent()) this.#grpc.get(address)?.();
+    };
     const late = setTimeout(() => abort.abort(), handshakeMsMax);
     // If the server cannot be reached, the calls with gRPC say why.
     const connection = await this.#open(address, abort.signal, onSilent).catch(() => undefined);
