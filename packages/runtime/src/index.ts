@@ -49,5 +49,7 @@ export { decodeText } from './text-file.js';
 /** @internal */
 export { withTimeout } from './timeout.js';
 export { collectInTurns, visitInTurns } from './turns.js';
+/** @internal */
+export { unpooled, unpooledCopy } from './unpooled.js';
 export { untilAborted } from './until-aborted.js';
 export { Wakeup } from './wakeup.js';
