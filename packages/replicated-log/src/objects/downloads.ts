@@ -1,6 +1,6 @@
-import { Buffer } from 'node:buffer';
+import type { Buffer } from 'node:buffer';
 import { type Block, type ByteRange, ObjectReader, type StoredObject, urlOf } from '@commitlog/bucket';
-import { TaskLimit, untilAborted } from '@commitlog/runtime';
+import { TaskLimit, unpooled, untilAborted } from '@commitlog/runtime';
 import type { ArchivedObject } from '../archive/archive-types.js';
 import type { ArchiveBucket } from './archive-bucket.js';
 import { type Loaded, ObjectCache } from './object-cache.js';
@@ -127,8 +127,8 @@ export class Downloads {
     });
     return blocks.map(async ({ at, bytes }) => {
       const view = (await loading).subarray(at - first.at, at - first.at + bytes);
-      // A view would keep the other blocks in memory.
-      return { value: blocks.length === 1 ? view : Buffer.from(view), bytes };
+      // A view would keep the other blocks in memory, and a small download its slab of the pool.
+      return { value: unpooled(view), bytes };
     });
   }
 }

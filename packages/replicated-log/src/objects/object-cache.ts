@@ -1,10 +1,11 @@
 /** A downloaded part of an object, and about the memory that it takes. */
 export interface Loaded<Value> {
+  /** A buffer must not be a part of larger memory, which the cache would keep without counting. */
   readonly value: Value;
   readonly bytes: number;
 }
 
-/** A small buffer keeps a whole block of Node.js's pool in memory. */
+/** Covers the name and the objects of a small entry, and limits the number of entries. */
 const entryBytesMin = 8 * 1024;
 
 /**

@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer';
 import type { LogPosition, Slice } from '@commitlog/log';
 import type { Index } from '@commitlog/raft';
 import { baseOffsetOf, batchTypes, countOf, indexOf, nextOffsetOf, stampBatch, typeOf } from '@commitlog/record';
+import { unpooledCopy } from '@commitlog/runtime';
 
 /** What stays once all followers have read it, for clients that poll. */
 const idleBytesMax = 32 * 1024;
@@ -126,9 +127,7 @@ export class NewestBatches {
 }
 
 function stampedCopy(batch: Buffer, after: LogPosition | undefined): Buffer {
-  // Not from the pool, whose blocks a small batch would keep in memory.
-  const copy = Buffer.allocUnsafeSlow(batch.length);
-  copy.set(batch);
+  const copy = unpooledCopy(batch);
   if (after === undefined) return copy;
   const { index, term, nextOffset, appendTime } = after;
   stampBatch(copy, { index, term, baseOffset: nextOffset - countOf(batch), appendTime });

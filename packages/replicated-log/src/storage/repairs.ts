@@ -2,7 +2,7 @@ import { Buffer } from 'node:buffer';
 import { type Damage, type Log, LogError } from '@commitlog/log';
 import type { Entry, Index } from '@commitlog/raft';
 import { BatchError, checkBatch, indexOf, termOf } from '@commitlog/record';
-import { bufferOf, type Files, type OpenFile, removeIfThere } from '@commitlog/runtime';
+import { bufferOf, type Files, type OpenFile, removeIfThere, unpooledCopy } from '@commitlog/runtime';
 import { readWhole } from './side-file.js';
 import { type TermRun, termIn } from './term-runs.js';
 
@@ -59,7 +59,7 @@ export class Repairs {
     }
     if (wanted.length > 0) {
       await this.#write(wanted.map(({ data }) => bufferOf(data)));
-      for (const { index, data } of wanted) this.#batches.set(index, Buffer.from(data));
+      for (const { index, data } of wanted) this.#batches.set(index, unpooledCopy(data));
     }
     await this.#mendComplete(this.#log.damage);
   }

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import type { SnapshotMeta } from '@commitlog/raft';
-import { type Files, removeIfThere } from '@commitlog/runtime';
+import { type Files, removeIfThere, unpooled } from '@commitlog/runtime';
 import { SideFile } from './side-file.js';
 
 /** A snapshot and its content: the state that is derived from the log up to its index. */
@@ -59,7 +59,7 @@ export class SnapshotFile {
 
   /** Makes a snapshot the newest until the process ends, if the disk has no space for it. */
   hold(snapshot: Snapshot): void {
-    this.#held = snapshot;
+    this.#held = withOwnMemory(snapshot);
   }
 
   /** Makes a snapshot the newest. */
@@ -68,7 +68,12 @@ export class SnapshotFile {
     const length = Buffer.alloc(4);
     length.writeUInt32LE(described.length);
     await this.#file.save(Buffer.concat([length, described, snapshot.data]));
-    this.#stored = snapshot;
+    this.#stored = withOwnMemory(snapshot);
     this.#held = null;
   }
+}
+
+/** Each group keeps its newest snapshot, and most snapshots are small enough for the pool. */
+function withOwnMemory({ meta, data }: Snapshot): Snapshot {
+  return { meta, data: unpooled(data) };
 }

@@ -19,6 +19,7 @@ export function batchAt(baseOffset: number, { valueBytes = 10, time = 1, term = 
 /** The objects of one log on one node, in a simulated bucket. */
 export class TestArchive {
   readonly clock = new SimulatedClock();
+  readonly random = new SeededRandom('objects');
   readonly bucket: SimulatedBucket;
   readonly node: NodeArchive;
   readonly objects: ArchiveObjects;
@@ -27,7 +28,7 @@ export class TestArchive {
   readonly batches: Buffer[] = [];
 
   constructor(settings: SimulatedBucketSettings & { readonly readBytesMax?: number } = {}) {
-    const components = { clock: this.clock, random: new SeededRandom('objects') };
+    const components = { clock: this.clock, random: this.random };
     this.bucket = new SimulatedBucket(settings, components);
     this.node = new NodeArchive(settings, { ...components, bucket: async () => this.bucket });
     this.objects = this.node.objectsOf('cluster', 'log');
