@@ -87,7 +87,8 @@ export function blockEnd(position: number): number {
 
 /** Copies the last bytes of consecutive buffers. */
 function lastBytesOf(parts: readonly Buffer[], bytes: number): Buffer {
-  const last = Buffer.allocUnsafe(bytes);
+  // Not from the pool, because a log that becomes idle would keep a whole slab in memory.
+  const last = Buffer.allocUnsafeSlow(bytes);
   for (let missing = bytes, at = parts.length - 1; missing > 0; at -= 1) {
     const part = parts[at]!;
     const taken = Math.min(missing, part.length);

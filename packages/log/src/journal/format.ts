@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { crc32 } from 'node:zlib';
+import { unpooled } from '@commitlog/runtime';
 import { readU64, writeU64 } from '../format/number.js';
 
 /*
@@ -66,7 +67,8 @@ export function splitLogKey(key: string): { readonly storageId: string; readonly
 
 /** @param segment the name of its file. Empty for the entry that releases the log */
 export function entryName(key: string, segment: string): Buffer {
-  return Buffer.from(`${key}/${segment}`);
+  // Each open log keeps the name of its active segment.
+  return unpooled(Buffer.from(`${key}/${segment}`));
 }
 
 /** Collects the entries of the next round. It copies them, and uses its memory for each round. */

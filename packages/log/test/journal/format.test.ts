@@ -77,3 +77,8 @@ it('never takes the value of a record for a round', () => {
     expect(positionsIn(torn).positions).toEqual([]);
   }
 });
+
+it('allocates the name of an entry outside the buffer pool', () => {
+  const name = entryName(key, 'segment');
+  expect(name.buffer.byteLength).toBe(name.length);
+});
