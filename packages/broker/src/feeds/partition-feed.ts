@@ -145,10 +145,8 @@ export class PartitionFeed {
           if (!hasTurn || caller.signal.aborted) return false;
           await buffer.emptied.next(retryMs, caller.signal);
         }
-        // Views would keep their whole batches in memory.
-        const key = record.key && Buffer.from(record.key);
-        const value = isTombstone(record) ? undefined : Buffer.from(record.value);
-        buffer.add({ partition, offset: record.offset, timeMs: appendTimeOf(batch), key, value });
+        const value = isTombstone(record) ? undefined : record.value;
+        buffer.add({ partition, offset: record.offset, timeMs: appendTimeOf(batch), key: record.key, value });
         [place.offset, place.lineage] = [record.offset + 1, lineage];
       }
     }
