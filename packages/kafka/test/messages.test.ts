@@ -106,3 +106,9 @@ it.each(['7fffffffffffffff', '8000000000000000', '001fffffffffffff'])('can repea
   writeInt64(written, 0, readInt64(hex(text), 0));
   expect(written).toEqual(hex(text));
 });
+
+it('copies the bytes of a request that may wait to memory of their own', () => {
+  const [, , request] = javaVectors('message').find(([name]) => name === 'JoinGroup')!;
+  const { protocols } = decodeRequest(hex(request), 100).body as { protocols: readonly { metadata: Buffer }[] };
+  expect(protocols.map(({ metadata }) => metadata.buffer.byteLength)).toEqual([1]);
+});

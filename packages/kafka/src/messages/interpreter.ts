@@ -65,9 +65,13 @@ function readValue(reader: Reader, field: Field, version: number): unknown {
     case 'records':
       return reader.bytes();
     case 'bytes': {
-      // Groups keep these bytes, and a view would keep the whole frame in memory.
+      // A request with these bytes may wait for a rebalance. A view would keep the whole frame in
+      // memory, and a copy from the shared pool a whole slab.
       const view = reader.bytes();
-      return view && Buffer.from(view);
+      if (view === null) return null;
+      const copy = Buffer.allocUnsafeSlow(view.length);
+      copy.set(view);
+      return copy;
     }
     default:
       return hasPresenceByte(field, version) && reader.int(1) < 0 ? null : readStruct(reader, type, version);
