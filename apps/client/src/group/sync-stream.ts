@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { ApiError, groupsV1, type ServiceClient } from '@commitlog/api/client';
-import type { Clock, Timer } from '@commitlog/runtime';
+import { type Clock, type Timer, unpooledCopy } from '@commitlog/runtime';
 
 type Stream = ReturnType<ServiceClient<typeof groupsV1.GroupsDefinition>['syncStream']>;
 type Answer = IteratorResult<groupsV1.SyncStreamResponse, void>;
@@ -40,7 +40,7 @@ export class SyncStream {
     this.#isBusy = true;
     const request = groupsV1.SyncRequest.encode({ members: members.map(withoutCursors) }).finish();
     const isKnown = this.#sent.equals(request);
-    this.#sent = Buffer.from(request);
+    if (!isKnown) this.#sent = unpooledCopy(request);
     // If this fails, there is no response either.
     void this.#stream.write(isKnown ? { members: [], cursors: movedIn(members) } : { members, cursors: [] });
     const { done, value } = await this.#next;

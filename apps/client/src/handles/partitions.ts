@@ -14,7 +14,7 @@ import { type OpenPartitions, openPartitioned } from '../logs/partitions-client.
 import { StrayDeletions } from '../logs/stray-deletions.js';
 import type { AppendStray, Commitlog, DeletedStrays, GetOptions, KeyedAppendOptions } from '../public/commitlog.js';
 import type { InPartition, PartitionedReadOptions, ReadFrom, Reading, ReadOptions } from '../public/reading.js';
-import { type AppendedBatch, copyOfRecord, type LogRecord, type Position } from '../public/record.js';
+import { type AppendedBatch, type LogRecord, type Position, unpooledCopyOfRecord } from '../public/record.js';
 import { PartitionsReading, partOptions } from './partitions-reading.js';
 import { roundRobin } from './round-robin.js';
 
@@ -229,7 +229,7 @@ export class Partitions implements FoundPartitions {
     const deletes = this.#deletesFromAll(given);
     if (given[0]!.key === undefined || !(deletes || this.#mustWait(given[0]!.key))) return write(given);
     // The program may change the bytes meanwhile.
-    const copies = given.map(copyOfRecord);
+    const copies = given.map(unpooledCopyOfRecord);
     const keyed = { log: this.name, key: copies[0]!.key!, signal, isDeletion: deletes };
     return this.#finishBeforeClose(this.client.keyOrder.run(keyed, () => write(copies)));
   }
@@ -240,7 +240,7 @@ export class Partitions implements FoundPartitions {
    */
   #thenDeleteStrays<R>(stored: Promise<R>, records: readonly RecordInput[], signal?: AbortSignal): Promise<R> {
     // The program may change the bytes meanwhile.
-    const tombstones = records.filter(isDeletion).map(copyOfRecord);
+    const tombstones = records.filter(isDeletion).map(unpooledCopyOfRecord);
     if (this.#strays === undefined || tombstones.length === 0) return stored;
     return this.#finishBeforeClose(stored.then(() => this.#deleteStrays(tombstones, signal)).then(() => stored));
   }

@@ -8,6 +8,7 @@ import {
   type RecordInput,
   type RecordView,
 } from '@commitlog/record';
+import { unpooledCopy } from '@commitlog/runtime';
 import { invalidCall } from '../failures.js';
 import { type Codec, encodeValue } from './codec.js';
 
@@ -187,12 +188,22 @@ export function encodeRecord<T>(codec: Codec<T>, record: NewRecord<T> | Tombston
 }
 
 /** The same record in memory that the program cannot change. */
-export function copyOfRecord({ value, key, headers, ...rest }: RecordInput): RecordInput {
+export function copyOfRecord(record: RecordInput): RecordInput {
+  return copyWith(record, (bytes) => Buffer.from(bytes));
+}
+
+/** Like {@link copyOfRecord}, but outside Node.js's buffer pool, for a record that may wait. */
+export function unpooledCopyOfRecord(record: RecordInput): RecordInput {
+  // Other values stay unchanged, so that the batch refuses them.
+  return copyWith(record, (bytes) => (bytes instanceof Uint8Array ? unpooledCopy(bytes) : bytes));
+}
+
+function copyWith({ value, key, headers, ...rest }: RecordInput, copy: (bytes: Uint8Array) => Uint8Array): RecordInput {
   return {
     ...rest,
-    value: Buffer.from(value),
-    key: key && Buffer.from(key),
-    headers: headers?.map((header) => ({ ...header, ...(header.value && { value: Buffer.from(header.value) }) })),
+    value: copy(value),
+    key: key && copy(key),
+    headers: headers?.map((header) => ({ ...header, ...(header.value && { value: copy(header.value) }) })),
   };
 }
 
