@@ -42,8 +42,7 @@ export const clients: Readonly<Record<string, Installer>> = {
   }),
   kafkaPython: client(() => pythonProgram(pathOf('programs/kafka_python_client.py')), { codecs }),
   kafkajs: client(() => nodeProgram('kafkajs'), { codecs: ['none', 'gzip'] }),
-  // Its zstd needs a newer Node.js than 20.
-  platformatic: client(() => nodeProgram('platformatic'), { codecs: ['none', 'gzip', 'snappy', 'lz4'] }),
+  platformatic: client(() => nodeProgram('platformatic'), { codecs }),
   franzGo: client(async () => [...(await goProgram()), 'franz-go'], {
     codecs,
     cooperative: {},

@@ -22,37 +22,13 @@ export function isPartitionHash(hash: unknown): hash is PartitionHash {
 
 /** The number of the partition that has the records with this key. Text is encoded as UTF-8. */
 export function partitionOf(key: Uint8Array | string, { count, hash }: Partitioning): number {
-  if (hash === 'crc32') return (typeof key === 'string' ? crc32OfText(key) : crc32OfBytes(key)) % count;
+  if (hash === 'crc32') return crc32(key) % count;
   return (murmur2(typeof key === 'string' ? Buffer.from(key) : key) & 0x7fff_ffff) % count;
 }
 
 /** The name of one log in a partitioned log. */
 export function partitionName(name: string, index: number): string {
   return `${name}/${index}`;
-}
-
-/** Up to this length, a loop is faster than a call of zlib. */
-const loopLengthMax = 48;
-/** The effect of each byte on a CRC-32. */
-const crcTable = Int32Array.from({ length: 256 }, (_, byte) => ~crc32(Uint8Array.of(byte), 0xffff_ffff));
-
-function crc32OfText(text: string): number {
-  if (text.length > loopLengthMax) return crc32(text);
-  let crc = -1;
-  for (let at = 0; at < text.length; at += 1) {
-    const code = text.charCodeAt(at);
-    // Only ASCII has one byte for each character.
-    if (code >= 0x80) return crc32(text);
-    crc = crcTable[(crc ^ code) & 0xff]! ^ (crc >>> 8);
-  }
-  return ~crc >>> 0;
-}
-
-function crc32OfBytes(bytes: Uint8Array): number {
-  if (!(bytes instanceof Uint8Array) || bytes.length > loopLengthMax) return crc32(bytes);
-  let crc = -1;
-  for (let at = 0; at < bytes.length; at += 1) crc = crcTable[(crc ^ bytes[at]!) & 0xff]! ^ (crc >>> 8);
-  return ~crc >>> 0;
 }
 
 /** MurmurHash2 with Kafka's seed. */

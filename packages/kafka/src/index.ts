@@ -32,7 +32,6 @@ export {
   encodeSubscription,
 } from './messages/consumer-protocol.js';
 export { noTopicId } from './messages/interpreter.js';
-export { type Crc32c, useCrc32c } from './records/crc32c.js';
 export {
   type DecompressionQuota,
   type FromKafkaOptions,

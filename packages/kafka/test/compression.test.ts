@@ -1,3 +1,5 @@
+import { buffer } from 'node:stream/consumers';
+import { constants, createZstdCompress } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { codecs, decompress } from '../src/compression/decompress.js';
 import { refusalOf } from './refusal.js';
@@ -19,14 +21,19 @@ it.each([
   ['snappy', 'less output than declared', '0a0061', 'declared length'],
   ['snappy', 'a match before the start', '040101', 'earlier output'],
   ['lz4', 'a match before the start', '04224d186040000400000000010000' + '00000000', 'valid LZ4 block'],
-  ['zstd', 'a declared length of 2 GB', '28b52ffda000000077', 'MESSAGE_TOO_LARGE'],
-  ['zstd', 'a block that yields 6 GB', '28b52ffd0000420000614d000000ffffff5400003401', 'MESSAGE_TOO_LARGE'],
-  ['zstd', 'many empty blocks', `28b52ffd0000${'000000'.repeat(20)}`, 'on average'],
+  ['zstd', 'a window of 2 GB', '28b52ffda000000077', 'too much memory'],
+  ['zstd', 'a block that yields 6 GB', '28b52ffd0000420000614d000000ffffff5400003401', 'INVALID_RECORD'],
+  ['zstd', 'blocks that yield 2 MB', `28b52ffd0038${'02001061'.repeat(16)}03001061`, 'MESSAGE_TOO_LARGE'],
+  ['zstd', 'bytes after the last frame', '28b52ffd00580900006100', 'INVALID_RECORD'],
   ['gzip', 'another format', '01020304', 'INVALID_RECORD'],
 ] as const)('%s: refuses %s', (codec, _, bytes, message) => {
   expect(refusalOf(() => decompress(codecs[codec], hex(bytes), 2 ** 20))).toMatch(message);
 });
 
-it('allocates nothing for the declared window of a zstd frame', () => {
-  expect(decompress(codecs.zstd, hex('28b52ffd00ff09000061'), 1).toString()).toBe('a');
+it('reads zstd with a window of 128 MiB, which streams of the highest level declare', async () => {
+  const encoder = createZstdCompress({ params: { [constants.ZSTD_c_windowLog]: 27 } });
+  encoder.write(plain);
+  const frame = await buffer(encoder.end());
+  expect(frame[5]).toBe((27 - 10) << 3);
+  expect(decompress(codecs.zstd, frame, plain.length)).toEqual(plain);
 });

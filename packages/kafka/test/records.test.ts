@@ -1,4 +1,3 @@
-import { crc32 } from 'node:zlib';
 import {
   admitBatch,
   batchTypes,
@@ -15,7 +14,7 @@ import {
 import { selfChosenIdMin } from '@commitlog/record/format';
 import { SeededRandom } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
-import { fromKafkaBatch, isTransactional, toKafkaBatches, useCrc32c } from '../src/index.js';
+import { fromKafkaBatch, isTransactional, toKafkaBatches } from '../src/index.js';
 import { fieldAt } from '../src/records/layout.js';
 import { refusalOf } from './refusal.js';
 import { hex, javaBatch, javaVectors, withChecksum } from './vectors/vectors.js';
@@ -159,8 +158,4 @@ it('accepts transactional batches on request, unless they lack a producer or are
 it('requires keys on request', () => {
   // oxlint-disable-next-line typescript/no-deprecated -- released programs pass it
   expect(refusalOf(() => fromKafkaBatch(javaBatch('none'), { requiresKeys: true }))).toMatch('none in record 2');
-});
-
-it('refuses a function for another checksum', () => {
-  expect(() => useCrc32c(crc32)).toThrow('expected the CRC-32C');
 });

@@ -3,10 +3,8 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer, type SecureContextOptions } from 'node:tls';
 import type { ServerTls } from '@commitlog/auth/server';
-import { useCrc32c } from '@commitlog/kafka';
 import { type Address, ConnectionLimit } from '@commitlog/runtime';
 import type { KafkaServerInit, KafkaSockets } from '../kafka/sockets.js';
-import { fastChecksums } from './fast-crc.js';
 
 /** Without `allowHalfOpen`, a producer with acks=0 loses its last appends when it disconnects. */
 const options = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 };
@@ -16,13 +14,8 @@ const handshakeTimeout = 15_000;
 const ciphers =
   'TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256:ECDHE+AESGCM:ECDHE+CHACHA20';
 
-/** The sockets of this machine. Also makes Kafka's checksums fast, if that is possible here. */
+/** The sockets of this machine. */
 export function kafkaSockets(): KafkaSockets {
-  try {
-    useCrc32c(fastChecksums().crc32c);
-  } catch {
-    // The start of the node has logged that.
-  }
   return {
     async listen(init) {
       const { at, tls, onSocket, connectionsMax, onConnectionLimit } = init;

@@ -100,12 +100,6 @@ export class Output {
     this.length += count;
   }
 
-  fill(byte: number, count: number): void {
-    this.reserve(count);
-    this.bytes.fill(byte, this.length, this.length + count);
-    this.length += count;
-  }
-
   /** Repeats earlier output, which must not begin before `start`. It may overlap the new bytes. */
   repeat(distance: number, count: number, start: number): void {
     const from = this.length - distance;

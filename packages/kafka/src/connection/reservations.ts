@@ -54,8 +54,7 @@ export class Reservations {
    * @param heldBytes returns the memory that the connection has for its earlier requests
    */
   reserve(subject: string, bytes: number, wake: () => void, heldBytes: () => number = () => 0): Reservation {
-    const account = this.#accounts.get(subject) ?? { grantedBytes: 0, waiting: new Set() };
-    this.#accounts.set(subject, account);
+    const account = this.#accounts.getOrInsertComputed(subject, () => ({ grantedBytes: 0, waiting: new Set() }));
     const claim: Claim = { bytes, wake, heldBytes, isGranted: false };
     const isNext = heldBytes() < (nextOf(account)?.heldBytes() ?? Number.POSITIVE_INFINITY);
     if (!isNext || !this.#grant(account, claim)) {
