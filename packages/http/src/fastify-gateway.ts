@@ -61,10 +61,8 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
   });
   server.server.on('stream', (request: ServerHttp2Stream) => {
     const timer = clock.after(requestMsMax, () => request.destroy(new Error('timed out')));
-    // After a reset with NO_ERROR, Node.js 20 would wait without end to send the response.
-    // If the whole response is already queued, there is no event, and only the timer ends it.
-    // Node.js also emits the event just before it resets a stream itself. Destroying the stream at
-    // that moment drops the reset, and Node.js queues empty frames until it has no memory left.
+    // After a reset with NO_ERROR, Node.js waits until the request's body was read, possibly
+    // without end. It also emits the event just before it resets a stream itself, so wait for that.
     request.once('aborted', () => process.nextTick(() => request.destroy()));
     request.once('close', () => timer.cancel());
   });

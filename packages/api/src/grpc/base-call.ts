@@ -6,7 +6,6 @@ import { ApiError } from '../errors.js';
 import { type GrpcCodeName, grpcCodeName } from '../grpc-code.js';
 import { requireInternals } from './internals.js';
 import { type LargeMessages, largeMessageMs, noSpace, tooSlow } from './large-messages.js';
-import { guardServerStream } from './stream-resets.js';
 import { fromTrailer, type Trailer, toTrailer, withDetails } from './trailer.js';
 
 /**
@@ -75,7 +74,9 @@ export function takeBaseCall(
     }
     send(trailer);
   };
-  guardServerStream(base.stream);
+  // If a client resets a stream without an error, Node.js waits until all received data was read,
+  // possibly without end. But `close()` emits this event, too, just before it passes on the reset.
+  base.stream.once('aborted', () => process.nextTick(() => base.stream.destroy()));
   const { session } = base.stream;
   return {
     end: (trailer) => base.sendStatus(trailer),

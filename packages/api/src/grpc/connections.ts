@@ -144,8 +144,8 @@ function keepWhileOpen<T extends { once(event: 'close', listener: () => void): u
 }
 
 /**
- * Closes the socket once the peer has sent GOAWAY and its last stream has ended. In Node 20.20 such
- * a session can stay in the closing state, with its file descriptor, even after `destroy`.
+ * Closes the socket once the peer has sent GOAWAY and its last stream has ended. Node.js keeps the
+ * file descriptor until the peer closes its side, which may never happen.
  */
 function cutAfterGoodbye(session: ServerHttp2Session, socket: Socket): void {
   let streams = 0;

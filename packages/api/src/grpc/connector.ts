@@ -4,7 +4,6 @@ import { type Client, experimental } from '@grpc/grpc-js';
 import { dial } from './dial.js';
 import { hasInternals, requireInternals } from './internals.js';
 import { closeWhenSilent, type SilenceLimit } from './silence.js';
-import { guardClientStreams } from './stream-resets.js';
 import { explained, tlsRequired, usesTls } from './tls-handshake-error.js';
 
 /** Time limit for the TLS and HTTP/2 handshakes. Both take under 1 s, even on a busy machine. */
@@ -131,10 +130,7 @@ class BoundedConnector {
     });
     try {
       const transport = await Promise.race([attempt.connect(...args), late]);
-      if (hasInternals('a transport of grpc-js', transport, transportMembers)) {
-        guardClientStreams(transport.session);
-        watch(address, transport, this.#init);
-      }
+      if (hasInternals('a transport of grpc-js', transport, transportMembers)) watch(address, transport, this.#init);
       errors.delete(address);
       return transport;
     } catch (error) {

@@ -1,5 +1,3 @@
-import { EventEmitter } from 'node:events';
-import type { ServerHttp2Stream } from 'node:http2';
 import { Readable } from 'node:stream';
 import { ChannelCredentials, Server, ServerCredentials } from '@grpc/grpc-js';
 import { BaseServerInterceptingCall } from '@grpc/grpc-js/build/src/server-interceptors.js';
@@ -7,7 +5,6 @@ import { SubchannelPool } from '@grpc/grpc-js/build/src/subchannel-pool.js';
 import { Http2SubchannelConnector } from '@grpc/grpc-js/build/src/transport.js';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { incoming } from '../../src/grpc/incoming.js';
-import { guardServerStream } from '../../src/grpc/stream-resets.js';
 import { ClientTls } from '../../src/index.js';
 import { TestCa } from '../certificates.js';
 import { drain, logClient, memoryLog, openChannel, produceRequest, serve } from '../rig.js';
@@ -87,9 +84,6 @@ describe('falls back with one warning', () => {
       const stream = hiding(Readable.from([1, 2]), '_readableState');
       expect(await drain(incoming(stream, () => undefined))).toEqual([1, 2]);
     }));
-
-  it('if an HTTP/2 stream has no _final', () =>
-    expectFallback('_final', () => guardServerStream(new EventEmitter() as ServerHttp2Stream)));
 });
 
 /** The same object with a member that only its own methods see, as if that had become private. */

@@ -1,7 +1,7 @@
 /**
- * Runs the scenario that its argument names. Without src/grpc/stream-resets.ts, each makes Node.js
- * allocate memory in an endless loop. So stream-resets.integration.test.ts runs them in limited
- * processes.
+ * Runs the scenario that its argument names. A bug in the handling of resets, such as nodejs/node
+ * 52952, allocates memory in an endless loop. So stream-resets.integration.test.ts runs them in
+ * limited processes.
  */
 import { subscribe } from 'node:diagnostics_channel';
 import { EventEmitter, once } from 'node:events';
@@ -119,7 +119,12 @@ async function cancelAtClient(): Promise<void> {
   // Like a proxy, it ends its responses without a gRPC status.
   const server = createServer({ settings }).listen(0, host);
   server.on('session', (session) => session.setLocalWindowSize(settings.initialWindowSize));
-  server.on('stream', (stream) => stream.resume().end(Buffer.alloc(5)));
+  server.on('stream', (stream) =>
+    stream
+      .on('error', () => {})
+      .resume()
+      .end(Buffer.alloc(5)),
+  );
   await once(server, 'listening');
   const { target, toClient } = await proxyTo((server.address() as AddressInfo).port);
   const channel = new ApiChannel({ target }, { credentials: ChannelCredentials.createInsecure() });
