@@ -44,6 +44,9 @@ export function checkExamples(installed) {
   const compilerOptions = {
     strict: true,
     noEmit: true,
+    // Node.js runs the examples by stripping their types.
+    erasableSyntaxOnly: true,
+    verbatimModuleSyntax: true,
     // The check `typesStrict` covers the declarations themselves.
     skipLibCheck: true,
     module: 'NodeNext',
@@ -66,7 +69,7 @@ export function checkExamples(installed) {
 const forClone = /^npm (test|run demo)\b/;
 
 /** These commands run until Ctrl-C, so each gets a terminal of its own. */
-const lasting = /^(npx )?commitlog dev\b|^curl -N |^npx tsx orders\.mts/;
+const lasting = /^(npx )?commitlog dev\b|^curl -N |^node orders\.mts/;
 
 /** The ports that the pages use. */
 const ports = [7654, 7655, 7656, 7664, 7665, 7674, 7675];

@@ -1,8 +1,8 @@
 import { createTestCluster } from '@commitlog/agent';
 import { connect, json } from '@commitlog/client';
 
-const cluster = await createTestCluster({ nodes: 3 });
-const client = await connect({ servers: cluster.addresses, insecure: true, codec: json<{ drink: string }>() });
+await using cluster = await createTestCluster({ nodes: 3 });
+await using client = await connect({ servers: cluster.addresses, insecure: true, codec: json<{ drink: string }>() });
 await client.logs.create('orders', { ifMissing: true });
 const orders = client.log('orders');
 
@@ -14,5 +14,3 @@ const last = await orders.append({ drink: 'coffee' }, { key: 'table 7' });
 for await (const { offset, key, value } of orders.read({ atLeast: last })) {
   console.log(offset, value.drink, `for ${key}`);
 }
-await client.close();
-await cluster.stop();
