@@ -51,10 +51,7 @@ export class Bundler<Message> {
   }
 
   #begin(): Bundle<Message> {
-    let resolve!: Bundle<Message>['resolve'];
-    const sent = new Promise<void>((resolved) => {
-      resolve = resolved;
-    });
+    const { promise: sent, resolve } = Promise.withResolvers<void>();
     // Avoid an unhandled rejection when no caller awaits this promise.
     sent.catch(() => {});
     this.#bundle = { messages: [], bytes: 0, sent, resolve };

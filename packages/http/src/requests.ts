@@ -212,16 +212,14 @@ function wholeNumber(name: string, text: string): number {
   throw new HttpError(400, `${name} must be a whole number from 0 to 2^53-1, without leading zeros`);
 }
 
-const rfc3339 = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/i;
+/** Temporal also reads the other forms of ISO 8601. */
+const rfc3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/i;
 
 function timestamp(text: string): number {
-  const [, day] = rfc3339.exec(text) ?? [];
-  const ms = Date.parse(text);
-  if (day !== undefined && !Number.isNaN(ms) && isDay(day)) return ms;
+  try {
+    if (rfc3339.test(text)) return Temporal.Instant.from(text).epochMilliseconds;
+  } catch {
+    // A day or an hour that does not exist.
+  }
   throw new HttpError(400, 'Stream-Expires-At must be a time by RFC 3339, such as 2030-01-31T12:00:00Z');
-}
-
-/** `Date.parse` takes February 30 for March 2. */
-function isDay(date: string): boolean {
-  return new Date(`${date}T00:00:00Z`).toISOString().startsWith(date);
 }

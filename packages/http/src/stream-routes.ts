@@ -167,12 +167,7 @@ export class StreamRoutes {
    */
   #goneOf({ method, raw: { httpVersionMajor, socket } }: FastifyRequest): AbortController {
     if ((method !== 'POST' && method !== 'PUT') || httpVersionMajor !== 1) return new AbortController();
-    let gone = this.#ofWrites.get(socket);
-    if (gone === undefined) {
-      gone = new AbortController();
-      this.#ofWrites.set(socket, gone);
-    }
-    return gone;
+    return this.#ofWrites.getOrInsertComputed(socket, () => new AbortController());
   }
 
   async #respond(call: Call): Promise<Response | undefined> {

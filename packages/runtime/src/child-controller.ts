@@ -1,6 +1,6 @@
 /**
  * Returns a controller that is also aborted by `parent`. Abort it after use: that removes its
- * listener. In Node.js 20, `AbortSignal.any` leaks memory for as long as the parent lives.
+ * listener.
  */
 export function childController(parent: AbortSignal | undefined): AbortController {
   const child = new AbortController();

@@ -23,7 +23,7 @@ export async function withTimeout<T>(
   signal?.throwIfAborted();
   const limit = new AbortController();
   const timer = clock.after(timeoutMs, () => limit.abort(reason?.()));
-  // In Node.js 20, `AbortSignal.any` leaks memory for as long as `signal` lives.
+  // With `AbortSignal.any`, a listener that the work leaves would stay as long as `signal` lives.
   const abort = (): void => limit.abort(signal?.reason);
   signal?.addEventListener('abort', abort);
   try {

@@ -153,7 +153,7 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
     const { signal } = context;
     // Its reads wait in one queue, so that many of them cannot exceed the quota.
     const announced = broker.throttle('announcedRead', context);
-    // Not `AbortSignal.any` for each read: Node.js 20 would remember all reads until the call ends.
+    // One listener serves all reads of the call.
     signal.addEventListener('abort', () => {
       for (const read of reads.values()) read.end(signal.reason);
     });

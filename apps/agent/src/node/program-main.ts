@@ -60,10 +60,7 @@ async function serve(configuration: Configuration, warnings: readonly string[]):
   refuseForgottenData(configuration);
   const logger = openLogOutput({ level: configuration['log-level'] });
   for (const warning of warnings) logger.warn({}, `configuration: ${warning}`);
-  let ended: (status: number) => void;
-  const end = new Promise<number>((resolve) => {
-    ended = resolve;
-  });
+  const { promise: end, resolve: ended } = Promise.withResolvers<number>();
   const agent = agentOf(configuration, { logger, onFailed: () => ended(1) });
   const stopped = new Set<string>();
   for (const [signal, number] of [

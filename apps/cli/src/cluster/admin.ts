@@ -246,12 +246,10 @@ export class Admin {
   }
 
   #channel(target: string): ApiChannel {
-    let channel = this.#channels.get(target);
-    if (channel === undefined) {
-      channel = new ApiChannel({ target }, { credentials: this.#credentials });
-      this.#channels.set(target, channel);
-    }
-    return channel;
+    return this.#channels.getOrInsertComputed(
+      target,
+      () => new ApiChannel({ target }, { credentials: this.#credentials }),
+    );
   }
 
   /** The error of the first server, if the TLS settings fit none of the servers. */

@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { fstatSync, readFileSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -11,7 +11,7 @@ import type { Output, World } from '../world.js';
 import { wrongArgument } from './arguments.js';
 import { isInBackground } from './background.js';
 import { httpGet } from './http-get.js';
-import { openInput, standardInput, statsOf } from './input.js';
+import { openInput, standardInput } from './input.js';
 import { machine } from './machine.js';
 import { watchReader } from './reader-watch.js';
 import { startAgent } from './start-agent.js';
@@ -145,7 +145,7 @@ function output(stream: NodeJS.WriteStream & { readonly fd: 1 | 2 }): Output {
     if (error.code !== 'EPIPE') unwritable ??= error;
   };
   stream.on('error', failed);
-  const isFile = statsOf(stream.fd).isFile();
+  const isFile = fstatSync(stream.fd).isFile();
   const isTerminal = stream.isTTY === true;
   return {
     write: (data) => {

@@ -1,4 +1,4 @@
-import { type BigIntStats, constants, createReadStream, fstatSync, open, readFileSync } from 'node:fs';
+import { constants, createReadStream, fstatSync, open, readFileSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { setImmediate } from 'node:timers/promises';
 import { isatty, ReadStream } from 'node:tty';
@@ -17,7 +17,7 @@ export const standardInput: Input = {
   },
   // For a directory, `process.stdin` is an empty stream and reports no error.
   chunks: () =>
-    statsOf(0).isDirectory() ? createReadStream('', { fd: 0, autoClose: false }) : endAfterSignals(process.stdin),
+    fstatSync(0).isDirectory() ? createReadStream('', { fd: 0, autoClose: false }) : endAfterSignals(process.stdin),
   preview: () => preview(0, positionOf(0)),
 };
 
@@ -35,7 +35,7 @@ export async function openInput(path: string): Promise<Input> {
     isTerminal,
     chunks: () => {
       if (isTerminal) return new ReadStream(fd);
-      if (statsOf(fd).isFIFO()) return endAfterSignals(new Socket({ fd, readable: true, writable: false }));
+      if (fstatSync(fd).isFIFO()) return endAfterSignals(new Socket({ fd, readable: true, writable: false }));
       return createReadStream('', { fd, highWaterMark: chunkBytes });
     },
     preview: () => preview(fd, 0),
@@ -55,19 +55,10 @@ async function* endAfterSignals(chunks: AsyncIterable<Uint8Array>): AsyncGenerat
 
 /** Reads a regular file up to its present end. Leaves the position of the descriptor as it is. */
 function preview(fd: number, start: number | undefined): AsyncIterable<Uint8Array> | undefined {
-  const stats = statsOf(fd);
-  const size = Number(stats.size);
+  const stats = fstatSync(fd);
+  const { size } = stats;
   if (!stats.isFile() || start === undefined || start >= size) return undefined;
   return createReadStream('', { fd, start, end: size - 1, autoClose: false, highWaterMark: chunkBytes });
-}
-
-/**
- * With numbers in place of bigints, the stats of a pipe stay in an array that `realpathSync` of
- * Node.js 20 reads: it then returns paths with their symbolic links, and modules that are loaded
- * later are not found.
- */
-export function statsOf(fd: number): BigIntStats {
-  return fstatSync(fd, { bigint: true });
 }
 
 /** The position of a descriptor, which Linux shows in /proc; `undefined` on other systems. */

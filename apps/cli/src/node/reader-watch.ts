@@ -1,4 +1,4 @@
-import { statsOf } from './input.js';
+import { fstatSync } from 'node:fs';
 
 /**
  * A program that gives access to poll(2), which Node.js has only in WASI:
@@ -44,7 +44,7 @@ const pollTimeoutNs = 1_000_000n;
  * process running.
  */
 export async function watchReader(fd: number, onGone: () => void): Promise<void> {
-  const stats = statsOf(fd);
+  const stats = fstatSync(fd);
   if (!stats.isFIFO() && !stats.isSocket()) return;
   const isGone = await poller(fd);
   if (isGone === undefined) return;

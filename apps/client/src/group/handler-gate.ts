@@ -12,9 +12,7 @@ const gates = new WeakMap<Clock, HandlerGate>();
 
 /** The gate of a process. All its clients share one clock, and a simulated process has its own. */
 export function gateOf(clock: Clock): HandlerGate {
-  const gate = gates.get(clock) ?? new HandlerGate();
-  gates.set(clock, gate);
-  return gate;
+  return gates.getOrInsertComputed(clock, () => new HandlerGate());
 }
 
 /** Lets one log keep all other handlers of the process from starting, to run a record alone. */

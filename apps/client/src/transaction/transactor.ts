@@ -47,9 +47,7 @@ const transactors = new WeakMap<LogScope, Transactor>();
 
 /** The one that all handles of a client share. */
 export function transactorOf({ first }: LogScope): Transactor {
-  const transactor = transactors.get(first) ?? new Transactor(first);
-  transactors.set(first, transactor);
-  return transactor;
+  return transactors.getOrInsertComputed(first, () => new Transactor(first));
 }
 
 /**

@@ -265,7 +265,7 @@ test('at most 10,000 records finish beyond the saved progress', async () => {
 });
 
 test('a record that waits for a retry or for its key does not hold its batch', async () => {
-  // The long key keeps the batch out of Node.js's pool, where it would share memory with the copies.
+  // The long key keeps the batch out of Node.js's pool, which it would share with the copies.
   const keys = ['bad', 'bad', 'k'.repeat(Buffer.poolSize)];
   const { world, start } = backlog(2000, (offset) => keys[offset] ?? `${offset}`);
   const buffers: ArrayBufferLike[] = [];

@@ -23,9 +23,7 @@ export class Roles extends DefaultRoleManager {
 
   override async addLink(name: string, role: string, ...domain: string[]): Promise<void> {
     const key = keyOf(name, domain);
-    const direct = this.#direct.get(key);
-    if (direct === undefined) this.#direct.set(key, [role]);
-    else direct.push(role);
+    this.#direct.getOrInsert(key, []).push(role);
     this.#asked = undefined;
   }
 

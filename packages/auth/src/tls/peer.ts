@@ -144,8 +144,7 @@ function linksOf(leaf: X509Certificate, candidates: Iterable<X509Certificate>): 
     // All issuers: another certificate with the same key must not hide a revoked one.
     for (const other of candidates) {
       if (!hasSigned(other, certificate)) continue;
-      const issuer = links.get(other) ?? linkOf(other);
-      links.set(other, issuer);
+      const issuer = links.getOrInsertComputed(other, () => linkOf(other));
       issuers.push(issuer);
     }
   }

@@ -22,8 +22,7 @@ export class ScanTurns {
   }
 
   #untilTurnOf(log: string): Promise<void> {
-    const scans = this.#waiting.get(log) ?? new Set();
-    this.#waiting.set(log, scans);
+    const scans = this.#waiting.getOrInsert(log, new Set());
     return new Promise((start) => scans.add(start));
   }
 

@@ -181,8 +181,7 @@ export class TimeSearches {
 
   /** Searches the first range that may have the record, or else reads on towards `endOffset`. */
   async #step(replica: ServedLog, wanted: WantedTime, endOffset: number): Promise<TimedOffset | undefined | 'again'> {
-    const ranges = this.#ranges.get(replica) ?? new TimeRanges(rangeLimits);
-    this.#ranges.set(replica, ranges);
+    const ranges = this.#ranges.getOrInsertComputed(replica, () => new TimeRanges(rangeLimits));
     const start = replica.firstLocalOffset;
     ranges.dropBefore(start);
     addIndexed(ranges, replica, endOffset);

@@ -298,15 +298,11 @@ export class LogRouter {
     this.requireForwardable(caller);
     const { signal } = caller;
     signal.throwIfAborted();
-    // Not `AbortSignal.any`: Node.js 20 would remember all reads for as long as `signal` lives.
     const read = new AbortController();
     const { channel, settings, release } = this.#with.forwarding.open(node, { ...caller, signal: read.signal });
     const abort = (): void => read.abort(signal.reason);
     signal.addEventListener('abort', abort, { once: true });
-    let stopWaiting: () => void;
-    const released = new Promise<void>((resolve) => {
-      stopWaiting = resolve;
-    });
+    const { promise: released, resolve: stopWaiting } = Promise.withResolvers<void>();
     const isLost = (): boolean => this.isSilent(node) && others.some((each) => !this.#with.isDown(each));
     const lostError = () => new SilentReplica(`node "${node}" has stopped answering: read again`);
     this.#pending.wait(released, isLost, lostError).catch((reason: unknown) => read.abort(reason));

@@ -19,8 +19,7 @@ export class LogChanges {
 
   /** Resolves after the next change, the timeout, or the abort of the signal. */
   next(id: string, timeoutMs: number, signal: AbortSignal): Promise<void> {
-    const wakeup = this.#wakeups.get(id) ?? new Wakeup({ clock: this.#clock });
-    this.#wakeups.set(id, wakeup);
+    const wakeup = this.#wakeups.getOrInsertComputed(id, () => new Wakeup({ clock: this.#clock }));
     return wakeup.next(timeoutMs, signal);
   }
 }

@@ -147,8 +147,7 @@ export class Reconciler {
       const known = nodes.get(node);
       const isRunning = known !== undefined && known.failedSinceMs === undefined;
       if (others === undefined || !isRunning || !hasNode(current, node) || !isToLeave(node, others)) return false;
-      const sinceMs = this.#leavingSinceMs.get(node) ?? nowMs;
-      this.#leavingSinceMs.set(node, sinceMs);
+      const sinceMs = this.#leavingSinceMs.getOrInsert(node, nowMs);
       return nowMs - sinceMs < leavesFirstMsMax;
     };
     return {

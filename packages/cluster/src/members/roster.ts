@@ -175,9 +175,7 @@ export class Roster {
 
   /** Since when this node knows that another one is down. */
   #failedSince(node: string): number {
-    const sinceMs = this.#failedSinceMs.get(node) ?? this.#with.clock.monotonicMs();
-    this.#failedSinceMs.set(node, sinceMs);
-    return sinceMs;
+    return this.#failedSinceMs.getOrInsert(node, this.#with.clock.monotonicMs());
   }
 }
 

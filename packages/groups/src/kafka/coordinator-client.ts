@@ -1,7 +1,7 @@
 import { coordinatorV1 } from '@commitlog/api/peer';
 import type { Caller } from '@commitlog/broker';
 import type { Forwarding } from '@commitlog/cluster';
-import { type Clock, repeat } from '@commitlog/runtime';
+import { type Clock, childController, repeat } from '@commitlog/runtime';
 
 export interface CoordinatorClientComponents {
   readonly caller: Caller;
@@ -26,14 +26,11 @@ export async function callCoordinator(
   { caller, forwarding, coordinator, clock }: CoordinatorClientComponents,
 ): Promise<Buffer> {
   caller.signal.throwIfAborted();
-  // Not `AbortSignal.any`: Node.js 20 would remember all requests of the connection.
-  const ended = new AbortController();
-  const end = (): void => ended.abort();
+  const ended = childController(caller.signal);
   const { channel, settings, release } = forwarding.open(node, { ...caller, signal: ended.signal });
   const timer = repeat({ everyMs: checkEveryMs, runsAtOnce: true }, clock, () => {
-    if (coordinator() !== node) end();
+    if (coordinator() !== node) ended.abort();
   });
-  caller.signal.addEventListener('abort', end, { once: true });
   try {
     const parts: Uint8Array[] = [];
     const client = channel.client(coordinatorV1.CoordinatorServiceDefinition);
@@ -41,7 +38,7 @@ export async function callCoordinator(
     return Buffer.concat(parts);
   } finally {
     timer.cancel();
-    caller.signal.removeEventListener('abort', end);
+    ended.abort();
     release();
   }
 }

@@ -61,7 +61,7 @@ export class Cursors {
 
   change(log: string, cursor: StoredCursor): void {
     this.jobCount += jobsIn(cursor) - jobsIn(this.#all.get(log));
-    this.#all.set(log, compact(cursor));
+    this.#all.set(log, cursor);
     this.#changed.add(log);
   }
 
@@ -74,7 +74,7 @@ export class Cursors {
 
   /** As {@link change}, if only the position has advanced. That is cheaper without shares. */
   move(log: string, cursor: StoredCursor): void {
-    this.#all.set(log, compact(cursor));
+    this.#all.set(log, cursor);
     (cursor.shares === undefined ? this.#moved : this.#changed).add(log);
   }
 
@@ -126,9 +126,4 @@ export class Cursors {
 
 function jobsIn(stored: StoredCursor | undefined): number {
   return (stored?.kept?.length ?? 0) + (stored?.notes?.length ?? 0);
-}
-
-/** V8 gives an object that a spread has extended a hidden class of its own, of about 400 bytes. */
-function compact(cursor: StoredCursor): StoredCursor {
-  return Object.assign({}, cursor);
 }

@@ -191,10 +191,7 @@ export class RoundWriter {
   #nextSync(): Promise<void> {
     if (this.#ending !== undefined) return this.#ending;
     if (this.#waiting === undefined) {
-      let settle!: Waiting['settle'];
-      const promise = new Promise<void>((resolve) => {
-        settle = resolve;
-      });
+      const { promise, resolve: settle } = Promise.withResolvers<void>();
       this.#waiting = { promise, settle };
       if (this.#syncing === undefined) this.#with.clock.after(0, this.#commit);
     }

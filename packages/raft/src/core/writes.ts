@@ -91,7 +91,6 @@ export class Writes {
 
   add(write: Omit<PendingWrite, 'write'>): WriteNumber {
     this.#last += 1;
-    // In Node.js 20, an object literal that begins with a spread is ten times slower.
     this.#pending.push({ write: this.#last, ...write });
     return this.#last;
   }

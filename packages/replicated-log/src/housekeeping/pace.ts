@@ -102,9 +102,7 @@ export class Pace {
   }
 
   #costOf(kind: JobKind): { ms: number; bytes: number } {
-    const cost = this.#costs.get(kind) ?? { ms: 0, bytes: 0 };
-    this.#costs.set(kind, cost);
-    return cost;
+    return this.#costs.getOrInsert(kind, { ms: 0, bytes: 0 });
   }
 
   #count({ kind, bytesPerSecond = Number.POSITIVE_INFINITY }: StepRequest, bytes: number, isExempt = false): number {

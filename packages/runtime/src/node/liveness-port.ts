@@ -17,9 +17,7 @@ export async function bindLivenessPort(): Promise<number | undefined> {
 
 /** Returns false if the port is in use, and also if the system refuses for another reason. */
 export function isPortFree(port: number): Promise<boolean> {
-  const result = probes.get(port) ?? probe(port).finally(() => probes.delete(port));
-  probes.set(port, result);
-  return result;
+  return probes.getOrInsertComputed(port, () => probe(port).finally(() => probes.delete(port)));
 }
 
 async function probe(port: number): Promise<boolean> {

@@ -68,10 +68,8 @@ export class SyncStall {
   #waitingCount = 0;
 
   constructor(onEnd: () => void) {
-    let resolve = (): void => {};
-    this.ended = new Promise((done) => {
-      resolve = done;
-    });
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.ended = promise;
     this.#release = () => {
       onEnd();
       resolve();
