@@ -1,9 +1,10 @@
 import { deepStrictEqual } from 'node:assert';
+import { protocolNumbers } from '@commitlog/api/peer';
 import type { Commitlog, GroupLogDescription } from '@commitlog/client';
 import type { ProcessCluster } from '../cluster/process-cluster.js';
 import { eventually } from '../cluster/waiting.js';
 import type { BackedUpData } from './old-backup.js';
-import { connectRelease, currentRelease, type Handover, sdkOf } from './release.js';
+import { connectRelease, currentRelease, type Handover, protocolOf, sdkOf } from './release.js';
 
 /** No delay of this length ends during the test. */
 const hourMs = 3_600_000;
@@ -24,6 +25,8 @@ export class WorkerProgress implements BackedUpData {
   #count = 0;
   /** When the next attempt of `delayed/1` is due, in ms since 1970. */
   #retryAtMs = 0;
+  /** The progress in the writer's backup. Releases up to 0.4.0 copy only the cursor. */
+  #backedUp: Pick<GroupLogDescription, 'front' | 'waitingLanes'> = {};
 
   private constructor(name: string, writer: Commitlog, successor: Commitlog) {
     this.#name = name;
@@ -52,6 +55,8 @@ export class WorkerProgress implements BackedUpData {
       progress.#retryAtMs = lastFailure!.retryAtMs!;
     });
     await progress.work();
+    if ((await protocolOf(from)) >= protocolNumbers.restoredLetters)
+      progress.#backedUp = { front: progress.#count, waitingLanes: 2 };
     return progress;
   }
 
@@ -80,11 +85,10 @@ export class WorkerProgress implements BackedUpData {
     for (const client of [this.#writer, this.#successor]) await client.close();
   }
 
-  /** A restore keeps the cursor, and discards the progress. */
   async requireRestored(restored: ProcessCluster): Promise<void> {
     await using client = await connectRelease(currentRelease, restored);
-    const { cursor, front } = await statusOf(client, this.#name);
-    deepStrictEqual({ cursor, front }, { cursor: 1, front: undefined });
+    const { cursor, front, waitingLanes } = await statusOf(client, this.#name);
+    deepStrictEqual([cursor, front, waitingLanes], [1, this.#backedUp.front, this.#backedUp.waitingLanes]);
   }
 
   async #add(jobs: readonly string[]): Promise<void> {
