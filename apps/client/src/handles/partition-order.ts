@@ -11,6 +11,10 @@ export class PartitionOrder {
     return this.#waiting.length > 0;
   }
 
+  waits(partition: number): boolean {
+    return this.#waiting.includes(partition);
+  }
+
   /** @param passedOffsets by partition: the records before it are returned, or not wanted */
   update({ partitioning, generationEnds }: PartitionLayout, passedOffsets: readonly number[]): void {
     for (; this.#count < partitioning.count; this.#count += 1) this.#waiting.push(this.#count);

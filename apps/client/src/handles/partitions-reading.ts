@@ -181,9 +181,9 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
         const { ready } = this.#order;
         for (; ready.length > 0 && (follow || open < atOnce); open += 1) ask(ready.shift()!);
         if (this.#failure !== undefined) throw this.#failure;
-        if (open === 0 && this.#order.isWaiting) throw endedEarly(name);
         const awaitsFirstLog = follow && this.#readings.length === 0;
         if (open === 0 && !awaitsFirstLog) {
+          if (isConfirmed && this.#order.isWaiting) throw endedEarly(name);
           if (isConfirmed) break;
           await this.#unlessAborted(this.#confirm());
           sources.length = 0;
@@ -231,17 +231,15 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
     return isAnswered || follow || !confirmsEnd;
   }
 
-  /** Adds the partitions that the start could not ask for. All known ones have ended. */
+  /** Adds the partitions and fences that the start could not ask for. No partition is being read. */
   async #confirm(): Promise<void> {
     const { watch, read } = this.#with;
-    const ended = [...this.#readings];
-    await watch.refresh();
-    if (watch.current.logs.length > ended.length)
-      await watch.tryRefresh({ signal: this.#stop.signal, awaitsFences: true });
+    const ended = [...this.#readings.entries()].filter(([partition]) => !this.#order.waits(partition));
+    await watch.refresh({ signal: this.#stop.signal, awaitsFences: true });
     this.#addPartitions(false);
     if (!this.#order.isWaiting || this.#stop.signal.aborted) return;
     // The log has grown after these had ended, so the new partitions wait for their last records.
-    for (const [partition, reading] of ended.entries()) {
+    for (const [partition, reading] of ended) {
       this.#readings[partition] = read(partition, false, reading);
       this.#order.ready.push(partition);
     }

@@ -13,6 +13,11 @@ export interface Following {
   readonly onChange: () => void;
 }
 
+interface Refreshing {
+  readonly signal?: AbortSignal;
+  readonly awaitsFences: boolean;
+}
+
 /** Ordinary logs must be adopted before they can grow. */
 const askEveryMs = { partitioned: 1000, ordinary: 30_000, unfenced: 100 };
 const attemptMs = 1000;
@@ -35,21 +40,16 @@ export class PartitionWatch {
    *
    * @returns false if a request got no quick answer
    */
-  async tryRefresh({ signal, awaitsFences }: { signal?: AbortSignal; awaitsFences: boolean }): Promise<boolean> {
-    const { clock } = this.#client.components;
-    const endMs = clock.monotonicMs() + this.#client.init.deadlineMs;
-    while (await this.#attempt(attemptMs, this.current.partitioning.earlierCounts !== undefined)) {
-      if (!awaitsFences || this.#isFenced || signal?.aborted || clock.monotonicMs() >= endMs) return true;
-      await sleep(askEveryMs.unfenced, clock, signal);
-    }
-    return false;
+  tryRefresh(refreshing: Refreshing): Promise<boolean> {
+    return this.#refreshBy(refreshing, () => this.#attempt(attemptMs, this.#hasGrown));
   }
 
-  /** Updates `current`. @throws CommitlogError if no server answers within the deadline */
-  refresh(): Promise<void> {
-    return askAnyServer(this.#client, (how) => this.#ask(how, false), {
-      feature: 'count partitions',
-      isShortRead: true,
+  /** The same, but it is patient. @throws CommitlogError if no server answers within the deadline */
+  async refresh(refreshing: Refreshing = { awaitsFences: false }): Promise<void> {
+    const settings = { feature: 'count partitions', isShortRead: true };
+    await this.#refreshBy(refreshing, async () => {
+      await askAnyServer(this.#client, (how) => this.#ask(how, refreshing.awaitsFences && this.#hasGrown), settings);
+      return true;
     });
   }
 
@@ -62,6 +62,21 @@ export class PartitionWatch {
       seen = this.current;
       await sleep(seen.partitioned ? askEveryMs.partitioned : askEveryMs.ordinary, components.backgroundClock, signal);
     }
+  }
+
+  /** @param ask returns whether it got an answer */
+  async #refreshBy({ signal, awaitsFences }: Refreshing, ask: () => Promise<boolean>): Promise<boolean> {
+    const { clock } = this.#client.components;
+    const endMs = clock.monotonicMs() + this.#client.init.deadlineMs;
+    while (await ask()) {
+      if (!awaitsFences || this.#isFenced || signal?.aborted || clock.monotonicMs() >= endMs) return true;
+      await sleep(askEveryMs.unfenced, clock, signal);
+    }
+    return false;
+  }
+
+  get #hasGrown(): boolean {
+    return this.current.partitioning.earlierCounts !== undefined;
   }
 
   get #isFenced(): boolean {

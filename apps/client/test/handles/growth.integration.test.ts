@@ -174,14 +174,30 @@ test('a read that could not count the partitions at its start follows a growth a
   onTestFinished(() => void vi.restoreAllMocks());
   vi.spyOn(PartitionWatch.prototype, 'tryRefresh').mockResolvedValueOnce(false);
   const refresh = Reflect.get(PartitionWatch.prototype, 'refresh');
-  vi.spyOn(PartitionWatch.prototype, 'refresh').mockImplementationOnce(async function (this: PartitionWatch) {
+  vi.spyOn(PartitionWatch.prototype, 'refresh').mockImplementationOnce(async function (this: PartitionWatch, how) {
     await log.append('before the growth', { key: moving });
     await admin.logs.change('slow-read', { partitions: 2 });
     await log.append('after the growth', { key: moving });
-    await refresh.call(this);
+    await refresh.call(this, how);
   });
   const values = (await all(log.read())).map(({ value }) => value);
   expect(values).toEqual(['before the read', 'before the growth', 'after the growth']);
+});
+
+test('a read that could not ask for the fences at its start asks again before it gives up', async () => {
+  const log = await (await newClient()).partitioned('slow-fences', 1);
+  await log.append('before the growth', { key: moving });
+  await grow('slow-fences', 2);
+  await log.append('after the growth', { key: moving });
+  onTestFinished(() => void vi.restoreAllMocks());
+  vi.spyOn(PartitionWatch.prototype, 'tryRefresh').mockImplementationOnce(async function (this: PartitionWatch) {
+    // The handle has last heard of the log in the middle of its growth.
+    await this.refresh();
+    this.current = { ...this.current, generationEnds: [[], []] };
+    return false;
+  });
+  const values = (await all(log.read())).map(({ value }) => value);
+  expect(values).toEqual(['before the growth', 'after the growth']);
 });
 
 test('a read with a cursor or with offsets continues in the new partitions', async () => {
