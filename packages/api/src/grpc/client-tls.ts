@@ -200,10 +200,10 @@ export class ClientTls extends ChannelCredentials {
 
 /**
  * grpc-js sends the host as server name even if it is an IP address. RFC 6066 section 3 forbids
- * that, and Node prints a warning. Without a server name Node still checks the certificate for the
- * host.
+ * that, and Node refuses to connect. Without a server name, Node still checks the certificate for
+ * the host.
  */
-function nameNoAddress(connector: object): void {
+export function nameNoAddress(connector: object): void {
   const { connectionOptions } = connector as { connectionOptions?: { servername?: string } };
   if (connectionOptions !== undefined && isIP(connectionOptions.servername ?? '') !== 0)
     connectionOptions.servername = '';

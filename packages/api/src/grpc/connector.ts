@@ -1,6 +1,7 @@
 import type { ClientHttp2Session } from 'node:http2';
 import type { Socket } from 'node:net';
 import { type Client, experimental } from '@grpc/grpc-js';
+import { nameNoAddress } from './client-tls.js';
 import { dial } from './dial.js';
 import { hasInternals, requireInternals } from './internals.js';
 import { closeWhenSilent, type SilenceLimit } from './silence.js';
@@ -28,7 +29,11 @@ interface SubchannelPool {
 
 interface Connector {
   /** Calls `tcpConnect`, then makes the TLS and HTTP/2 handshakes. */
-  connect(address: experimental.SubchannelAddress, ...rest: readonly unknown[]): Promise<Transport>;
+  connect(
+    address: experimental.SubchannelAddress,
+    secureConnector: object,
+    ...rest: readonly unknown[]
+  ): Promise<Transport>;
   tcpConnect(address: experimental.SubchannelAddress): Promise<Socket>;
   shutdown(): void;
 }
@@ -114,6 +119,7 @@ class BoundedConnector {
   async connect(...args: Parameters<Connector['connect']>): Promise<Transport> {
     const { errors, isSecure, signal } = this.#init;
     const address = experimental.subchannelAddressToString(args[0]);
+    nameNoAddress(args[1]);
     let connection: Socket | undefined;
     const attempt = Object.create(this.#connector) as Connector;
     let timer: NodeJS.Timeout | undefined;
