@@ -49,9 +49,8 @@ it.each(['apps/cli/src/main.ts', 'apps/agent/src/main.ts'])(
     const loaded = await loadedBy(main);
     expect(loaded).toContain('apps/agent/src/node/node-version.ts');
     // An import of a name that an older Node.js lacks is a syntax error, too.
-    expect(loaded.filter((file) => !file.endsWith('.ts')).sort()).toEqual(
-      ['node:fs', 'node:perf_hooks', 'node:v8'].filter((name) => loaded.includes(name)),
-    );
+    const checked = ['node:buffer', 'node:fs', 'node:perf_hooks', 'node:v8'];
+    expect(loaded.filter((file) => !file.endsWith('.ts') && !checked.includes(file))).toEqual([]);
     for (const file of loaded.filter((each) => each.endsWith('.ts'))) {
       const compiledFor = async (target: string) =>
         (await transform(readFileSync(join(root, file), 'utf8'), { loader: 'ts', target })).code;

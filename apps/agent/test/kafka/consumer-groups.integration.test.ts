@@ -117,7 +117,7 @@ it('assigns by the ids of Metadata, checks epochs, and shows the group to all to
     { errorCode: errorCodes.GROUP_ID_NOT_FOUND },
   ]);
   const listed = async (type: string) => (await listGroupsV5.api.async(connection, [], [type])).groups;
-  expect([await listed('Consumer'), await listed('Classic')]).toMatchObject([[{ groupId: 'billing' }], []]);
+  expect([await listed('consumer'), await listed('Classic')]).toMatchObject([[{ groupId: 'billing' }], []]);
 
   const { administration } = coordinator().node.groups;
   expect(await administration.describe({ group: 'billing', after: '', limit: 0 }, root)).toMatchObject({

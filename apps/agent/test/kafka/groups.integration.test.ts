@@ -132,7 +132,9 @@ it('hands a group from Kafka clients to a member of the SDK, and back', async ()
     expect(state.logs.map(({ cursor }) => cursor)).toEqual([2n, 2n, 2n, 2n]);
     return state.logs;
   }, patience);
-  const held = logs.map(({ logId, epoch }) => ({ logId, epoch, cursor: 3n, skipped: 0n, isReleased: true }));
+  const held = logs.map(({ logId, epoch }) =>
+    groupsV1.HeldLog.fromPartial({ logId, epoch, cursor: 3n, isReleased: true }),
+  );
   await sync({ held, isLeaving: true });
 
   const second = await member('mixed', 'mixed');

@@ -73,11 +73,12 @@ class Front {
         },
       }),
     });
+    const unused = () => Promise.reject(new Error('these tests set no quotas'));
     const services = clientServices(addressOf, {
       ...{ broker, features, clock, clusterId: 'test', legacyClients: false, gossip: { members: () => [] } },
       ...{ followers: { report: () => [] }, tokens: {} as never, groups: {} as never, admin: { log } as never },
       ...{ sizes: {} as never, syncOfNodes: {} as never, zoneOf: () => undefined },
-      quotas: {} as never,
+      quotas: { setQuota: unused, listQuotas: unused, deleteQuota: unused },
       rewindRestored: async () => {},
       observeAppend: () => () => {},
       batchBytesMax: () => 1_048_576,
