@@ -5,9 +5,10 @@
  *   milliseconds. With a smaller size, its buffers are promoted before they are released. A larger
  *   one is no faster, because it exceeds the processor's cache, and it takes memory that buffers
  *   can use.
- * - V8 counts the buffers of batches as external memory. By default, it collects garbage after
- *   every 30 MB of them, many times a second, which took half of a busy leader's time. With this
- *   setting, the next collection starts when memory has grown to 2.5 times what the last one left.
+ * - V8 counts the buffers of batches as external memory, which has a low limit of its own. It then
+ *   collects its whole heap several times a second, which takes a quarter of a busy node's time.
+ *   With the next two settings, a collection starts when the heap and the buffers together have
+ *   grown to 2.5 times what the last one left.
  * - The size of the old generation at which the first full collection starts, in MiB. With the
  *   default, that collection delays the start of the node.
  * - No extra collections to shrink the heap of an idle process. They discard much of the optimized
@@ -16,6 +17,8 @@
 export const engineOptions: readonly string[] = [
   '--max-semi-space-size=4',
   '--heap-growing-percent=150',
+  // V8 removes such a switch once its change is complete, and Node.js refuses an unknown one.
+  ...(process.versions.node.startsWith('26.') ? ['--external-memory-accounted-in-global-limit'] : []),
   '--initial-old-space-size=64',
   '--no-memory-reducer',
 ];
