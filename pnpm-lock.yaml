@@ -26,6 +26,9 @@ importers:
 
   .:
     dependencies:
+      '@node-rs/crc32':
+        specifier: 1.10.8
+        version: 1.10.8
       '@opentelemetry/api':
         specifier: ^1.0.0
         version: 1.10.0
@@ -96,10 +99,6 @@ importers:
       zod:
         specifier: 4.7.4
         version: 4.7.4
-    optionalDependencies:
-      '@node-rs/crc32':
-        specifier: 1.10.8
-        version: 1.10.8
 
   apps/agent:
     dependencies:
@@ -160,6 +159,9 @@ importers:
       '@commitlog/timeline':
         specifier: workspace:^
         version: link:../../packages/timeline
+      '@node-rs/crc32':
+        specifier: 1.10.8
+        version: 1.10.8
       pino:
         specifier: 10.4.0
         version: 10.4.0
@@ -206,10 +208,6 @@ importers:
       vitest:
         specifier: 'catalog:'
         version: 5.1.2(@opentelemetry/api@1.10.0)(@types/node@26.6.13)(@vitest/coverage-v8@5.1.2)(vite@8.4.6(@types/node@26.6.13)(esbuild@0.28.2)(jiti@2.7.0)(tsx@4.23.18)(yaml@2.9.1))
-    optionalDependencies:
-      '@node-rs/crc32':
-        specifier: 1.10.8
-        version: 1.10.8
 
   apps/backup:
     dependencies:
@@ -4848,7 +4846,6 @@ snapshots:
       '@node-rs/crc32-win32-arm64-msvc': 1.10.8
       '@node-rs/crc32-win32-ia32-msvc': 1.10.8
       '@node-rs/crc32-win32-x64-msvc': 1.10.8
-    optional: true
 
   '@opentelemetry/api@1.0.0': {}
 

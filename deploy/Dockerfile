@@ -9,8 +9,8 @@ ARG BUILD_IMAGE=docker.io/library/node:26-trixie-slim
 FROM --platform=$BUILDPLATFORM $BUILD_IMAGE AS program
 WORKDIR /source
 COPY . .
-# The setup builds `dist`: the program of the npm package, which needs only @opentelemetry/api.
-# Its optional package @node-rs/crc32 depends on the architecture, so the next stage installs that.
+# The setup builds `dist`: the program of the npm package, which needs two other packages.
+# One of them, @node-rs/crc32, depends on the architecture, so the next stage installs that.
 RUN npm run -s setup \
  && mkdir /program \
  && cp -RL --parents LICENSE dist node_modules/@opentelemetry/api /program \

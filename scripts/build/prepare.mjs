@@ -22,7 +22,9 @@ const { build } = await import('esbuild').catch((error) => {
 // It needs esbuild, too.
 const { viewerModule } = await import('./viewers.mjs');
 
-const { version, engines, peerDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+const { version, engines, dependencies, peerDependencies } = JSON.parse(
+  readFileSync(join(root, 'package.json'), 'utf8'),
+);
 
 /** The source file of every export, such as `@commitlog/runtime/node`. */
 const sources = Object.fromEntries(
@@ -68,7 +70,7 @@ const requireEntryOf = (/** @type {string} */ name) => `try {
 
 /**
  * Node.js loads a few large files much faster than a thousand small ones. So everything that the
- * sources import is bundled, except for peer dependencies.
+ * sources import is bundled, except for the dependencies that the package declares.
  */
 async function buildPrograms() {
   const { metafile } = await build({
@@ -92,7 +94,7 @@ async function buildPrograms() {
     target: 'node26',
     alias: sources,
     // grpc-js needs the last one only for services that this package does not use.
-    external: [...Object.keys(peerDependencies), '@grpc/proto-loader'],
+    external: [...Object.keys(dependencies), '@grpc/proto-loader'],
     loader: { '.txt': 'copy', '.conf': 'copy', '.csv': 'copy' },
     plugins: [
       {

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { root, workspacePackages } from '../workspace.mjs';
 
 type Versions = Readonly<Record<string, string>>;
-type Manifest = Readonly<Record<'engines' | 'dependencies' | `${'dev' | 'optional' | 'peer'}Dependencies`, Versions>>;
+type Manifest = Readonly<Record<'engines' | 'dependencies' | `${'dev' | 'peer'}Dependencies`, Versions>>;
 const manifestOf = (folder: string): Manifest => JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8'));
 const manifest = manifestOf('.');
 
@@ -24,20 +24,18 @@ const thirdParty: Versions = Object.fromEntries(
 );
 
 it('the root package declares the third-party dependencies of its packages, in the same versions', () => {
-  expect(manifest.devDependencies).toMatchObject(thirdParty);
+  expect({ ...manifest.devDependencies, ...manifest.dependencies }).toMatchObject(thirdParty);
 });
 
-it('the root package contains its dependencies, but for the one that it shares with applications', () => {
+it('the root package contains its dependencies, but for native code and the one that it shares', () => {
+  expect(Object.keys(manifest.dependencies)).toEqual(['@node-rs/crc32', '@opentelemetry/api']);
   // Some package managers install no peer dependencies.
-  expect(manifest.dependencies).toEqual({ '@opentelemetry/api': '^1.0.0' });
-  expect(manifest.peerDependencies).toMatchObject(manifest.dependencies);
+  expect(manifest.peerDependencies['@opentelemetry/api']).toBe(manifest.dependencies['@opentelemetry/api']);
 });
 
-it('the root package and the image have the optional dependency of the agent, in the same version', () => {
-  const { optionalDependencies } = manifestOf('apps/agent');
-  expect(manifest.optionalDependencies).toEqual(optionalDependencies);
+it('the image has the native dependency of the agent, in the same version', () => {
   const [, version] = /^ARG CRC32_VERSION=(.*)$/m.exec(readFileSync(join(root, 'deploy/Dockerfile'), 'utf8')) ?? [];
-  expect(optionalDependencies).toEqual({ '@node-rs/crc32': version });
+  expect(version).toBe(manifest.dependencies['@node-rs/crc32']);
 });
 
 it('all packages support the same versions of Node.js', () => {

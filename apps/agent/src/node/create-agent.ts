@@ -7,7 +7,6 @@ import { Agent, type AgentComponents } from '../agent.js';
 import { resolveConfiguration } from '../configuration/configuration.js';
 import type { Configuration, SettingPath } from '../configuration/settings.js';
 import { descriptorsMax } from './descriptors.js';
-import { useFastCrc32 } from './fast-crc.js';
 import { nodeHostNames } from './host-names.js';
 import { serveHttp } from './http.js';
 import { openLogOutput } from './log-output.js';
@@ -49,7 +48,6 @@ export function createAgent(settings: AgentSettings, options: CreateAgentOptions
 /** Creates an agent with a complete configuration. */
 export function agentOf(configuration: Configuration, options: CreateAgentOptions = {}): Agent {
   const { logger = openLogOutput({ level: configuration['log-level'] }), onFailed, onStopped } = options;
-  useFastCrc32(logger);
   return new Agent(configuration, {
     files: patientFiles(nodeFiles, nodeClock),
     clock: nodeClock,

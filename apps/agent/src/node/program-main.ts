@@ -1,6 +1,8 @@
 import { createReadStream, existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AgentError } from '@commitlog/cluster';
+import { useCrc32 } from '@commitlog/record';
+import { crc32 } from '@node-rs/crc32';
 import { run } from '../command.js';
 import type { Configuration } from '../configuration/settings.js';
 import { startProblem } from '../start-problem.js';
@@ -60,6 +62,8 @@ async function serve(configuration: Configuration, warnings: readonly string[]):
   refuseForgottenData(configuration);
   const logger = openLogOutput({ level: configuration['log-level'] });
   for (const warning of warnings) logger.warn({}, `configuration: ${warning}`);
+  // It uses the processor's instructions for checksums, which the zlib of Node.js does not on x64.
+  useCrc32(crc32);
   const { promise: end, resolve: ended } = Promise.withResolvers<number>();
   const agent = agentOf(configuration, { logger, onFailed: () => ended(1) });
   const stopped = new Set<string>();

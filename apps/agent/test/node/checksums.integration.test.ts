@@ -1,14 +1,13 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { crc32 } from 'node:zlib';
-import { bodyCrcOf, checkBatch, encodeBatch, headerBytes } from '@commitlog/record';
-import { expect, it, vi } from 'vitest';
-import { useFastCrc32 } from '../../src/node/fast-crc.js';
+import { bodyCrcOf, checkBatch, encodeBatch, headerBytes, useCrc32 } from '@commitlog/record';
+import { crc32 as nativeCrc32 } from '@node-rs/crc32';
+import { expect, it, onTestFinished } from 'vitest';
 
-it('the optional package computes the checksums of zlib, for each length and position', () => {
-  const log = vi.fn<() => void>();
-  useFastCrc32({ debug: log, info: log, warn: log, error: log });
-  expect(log).not.toHaveBeenCalled();
+it('@node-rs/crc32 computes the checksums of zlib, for each length and position', () => {
+  useCrc32(nativeCrc32);
+  onTestFinished(() => useCrc32(crc32));
   const source = Buffer.alloc(2 ** 20).map((_, at) => Math.imul(at, at) >>> 7);
   const lengths = [...Array.from({ length: 600 }, (_, more) => 4000 + more), 65_536, 1_000_000];
   for (const length of lengths) {
@@ -19,13 +18,12 @@ it('the optional package computes the checksums of zlib, for each length and pos
   }
 });
 
-it('a node that may not load native code says so, and stores long batches', async () => {
+it('the SDK and a test cluster store long batches without native code', async () => {
   const program = `
     import { connect } from 'commitlog';
     import { createTestCluster } from 'commitlog/testing';
 
-    const log = (_, message) => console.error(message);
-    const cluster = await createTestCluster({ nodes: 1, logger: { debug: log, info: log, warn: log, error: log } });
+    const cluster = await createTestCluster({ nodes: 1 });
     const client = await connect({ servers: cluster.addresses, insecure: true, deadlineMs: 120_000 });
     const { offset } = await client.append(crypto.getRandomValues(Buffer.alloc(10_000)));
     console.log((await client.get(offset)).value.length);
@@ -34,7 +32,6 @@ it('a node that may not load native code says so, and stores long batches', asyn
   `;
   const options = ['--no-addons', '--input-type=module'];
   const cwd = new URL('../../../..', import.meta.url);
-  const { stdout, stderr } = await promisify(execFile)(process.execPath, [...options, '--eval', program], { cwd });
-  expect(stderr).toContain('using slower checksums');
+  const { stdout } = await promisify(execFile)(process.execPath, [...options, '--eval', program], { cwd });
   expect(stdout).toBe('10000\n');
 });
