@@ -231,7 +231,7 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
     return isAnswered || follow || !confirmsEnd;
   }
 
-  /** Adds the partitions and fences that the start could not ask for. No partition is being read. */
+  /** Adds the partitions and fences that the start could not ask for. No read is open. */
   async #confirm(): Promise<void> {
     const { watch, read } = this.#with;
     const ended = [...this.#readings.entries()].filter(([partition]) => !this.#order.waits(partition));
