@@ -113,6 +113,8 @@ export const protocolNumbers = {
   transactions: 17,
   /** @internal Dead-letter logs that are restored together with their source. */
   restoredLetters: 18,
+  /** Partitioned logs that record whether all keys are in the partitions that their hash selects. */
+  keyPlacement: 19,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */
