@@ -44,6 +44,7 @@ export { type Random, randomBelow } from './random.js';
 /** @internal */
 export { type Repetition, repeat } from './repeat.js';
 export { exposureOf } from './secret-file.js';
+export { editDistance, nameAdvice } from './spelling.js';
 export { TaskLimit } from './task-limit.js';
 export { decodeText } from './text-file.js';
 /** @internal */

@@ -1,3 +1,4 @@
+import { editDistance } from '@commitlog/runtime';
 import { type SettingPath, settings } from './settings.js';
 
 /*
@@ -54,7 +55,7 @@ export function suggestionFor(name: string): Suggestion | undefined {
   const older = Object.keys(olderNames).find((each) => letters(each) === wanted);
   if (older !== undefined) return { path: olderNames[older]!, isOlder: true };
   const near = settingPaths
-    .map((path) => ({ path, distance: distance(wanted, letters(path)) }))
+    .map((path) => ({ path, distance: editDistance(wanted, letters(path)) }))
     .filter((each) => each.distance <= typosMax(each.path))
     .sort((one, other) => one.distance - other.distance)[0];
   return near && { path: near.path, isOlder: false };
@@ -72,29 +73,4 @@ function letters(name: string): string {
     .toLowerCase()
     .replaceAll(/[^a-z0-9]/g, '')
     .replace(/^commitlog/, '');
-}
-
-/**
- * The number of letters to insert, remove, replace or swap with their neighbour (optimal string
- * alignment).
- */
-function distance(one: string, other: string): number {
-  let beforeLast: number[] = [];
-  let last = Array.from({ length: other.length + 1 }, (_, at) => at);
-  for (let row = 1; row <= one.length; row += 1) {
-    const current = [row];
-    for (let column = 1; column <= other.length; column += 1) {
-      const isSame = one[row - 1] === other[column - 1];
-      const isSwapped =
-        row > 1 && column > 1 && one[row - 1] === other[column - 2] && one[row - 2] === other[column - 1];
-      current[column] = Math.min(
-        last[column]! + 1,
-        current[column - 1]! + 1,
-        last[column - 1]! + (isSame ? 0 : 1),
-        isSwapped ? beforeLast[column - 2]! + 1 : Number.POSITIVE_INFINITY,
-      );
-    }
-    [beforeLast, last] = [last, current];
-  }
-  return last[other.length]!;
 }

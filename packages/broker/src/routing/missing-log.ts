@@ -1,6 +1,7 @@
 import { ApiError, defaultLog, lettersNameOf, partitionName, sourceNameOf } from '@commitlog/api';
 import type { Catalog, PartitionedLog } from '@commitlog/catalog';
 import { isForksOnly, parsePartition, partitionsText } from '@commitlog/catalog/internal';
+import { editDistance } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';
 import { anyAction, locatingActions } from '../calls/permissions.js';
 
@@ -49,7 +50,7 @@ export async function missingLog(
   const names = catalog === undefined ? [defaultLog] : await namesNear(name, catalog);
   const similar = names
     .filter((other) => Math.abs(other.length - name.length) <= mistakesMax)
-    .map((other) => ({ other, mistakes: mistakesBetween(name.toLowerCase(), other.toLowerCase()) }))
+    .map((other) => ({ other, mistakes: editDistance(name.toLowerCase(), other.toLowerCase()) }))
     .filter(({ mistakes }) => mistakes <= Math.min(mistakesMax, name.length / 2))
     .sort((a, b) => a.mistakes - b.mistakes)
     .map(({ other }) => other)
@@ -212,18 +213,4 @@ async function namesNear(name: string, catalog: Pick<Catalog, 'list'>): Promise<
   const letters = new Set([first.toLowerCase(), first.toUpperCase()]);
   const pages = await Promise.all([...letters].map((prefix) => catalog.list({ prefix, limit: comparedMax })));
   return pages.flatMap(({ logs }) => logs.map((log) => log.name));
-}
-
-/** The Levenshtein distance: how many characters to insert, remove or replace. */
-function mistakesBetween(one: string, other: string): number {
-  let above = Array.from({ length: other.length + 1 }, (_, at) => at);
-  for (let row = 1; row <= one.length; row += 1) {
-    const line = [row];
-    for (let at = 1; at <= other.length; at += 1) {
-      const replaced = above[at - 1]! + (one[row - 1] === other[at - 1] ? 0 : 1);
-      line.push(Math.min(replaced, above[at]! + 1, line[at - 1]! + 1));
-    }
-    above = line;
-  }
-  return above[other.length]!;
 }
