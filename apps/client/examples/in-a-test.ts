@@ -3,9 +3,8 @@ import { test } from 'node:test';
 import { createTestCluster } from '@commitlog/agent';
 import { connect, text } from '@commitlog/client';
 
-await test('a record outlives its leader', async (t) => {
-  const cluster = await createTestCluster({ nodes: 3 });
-  t.after(() => cluster.stop());
+await test('a record outlives its leader', async () => {
+  await using cluster = await createTestCluster({ nodes: 3 });
   await using client = await connect({ servers: cluster.addresses, insecure: true, codec: text() });
   const log = client.log('default');
 

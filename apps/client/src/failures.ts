@@ -191,16 +191,16 @@ export function thrownMessage(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : describeThrown(thrown);
 }
 
-/** A rejected promise that does not end the process if the caller does not await it. */
+/** A rejected promise that causes no unhandled rejection. */
 export function rejected(error: unknown): Promise<never> {
   const promise = Promise.reject(error);
   promise.catch(() => {});
   return promise;
 }
 
-/** The warning for failed records of `producer.write`. */
+/** For a producer whose failure the program has not seen. */
 export function writesFailed(log: string, cause: CommitlogError): CommitlogError {
-  const message = `a producer of log "${log}" has stopped before all records of \`write\` were acknowledged: ${cause.message}`;
+  const message = `a producer of log "${log}" has stopped before all its records were acknowledged: ${cause.message}`;
   return new CommitlogError(cause.code, message, { cause });
 }
 

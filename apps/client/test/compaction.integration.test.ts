@@ -190,7 +190,7 @@ test('the ages of a log can be changed, but not whether it is compacted', async 
 
 test.each<[string, string, () => Promise<unknown>]>([
   ['INVALID_ARGUMENT', 'compact: expected true', () => client.logs.create('x', { compact: 'yes' as never })],
-  ['INVALID_ARGUMENT', 'got "minage"', () => client.logs.create('x', { compact: { minage: '1h' } as never })],
+  ['INVALID_ARGUMENT', 'no option "minage"', () => client.logs.create('x', { compact: { minage: '1h' } as never })],
   ['INVALID_ARGUMENT', 'from 0 up', () => client.logs.create('x', { compact: { tombstoneMs: -1 } })],
   ['INVALID_ARGUMENT', 'is not compacted', () => client.logs.compact('default')],
   ['INVALID_ARGUMENT', 'the key to delete', () => client.delete(undefined as never)],

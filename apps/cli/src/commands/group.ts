@@ -69,10 +69,10 @@ export function groupCommands(parent: Command, invocation: Invocation): void {
       'after',
       "\nExamples:\n  commitlog group reset billing --to start --dry-run\n  commitlog group reset billing --to 15min --log 'orders/*'",
     )
-    .action((name: string, { to, log: logs = [], dryRun = false, ...options }: ResetOptions) =>
+    .action((name: string, { to, log: logs, dryRun = false, ...options }: ResetOptions) =>
       (dryRun ? withRequests : withChange)(options, invocation, async (client) => {
         const where = readFrom(to, invocation.world.clock.wallMs());
-        const moved = await client.groups.reset(name, { to: where, logs, dryRun });
+        const moved = await client.groups.reset(name, { to: where, ...(logs && { logs }), dryRun });
         printMoved(moved, { name, dryRun }, invocation);
         await warnOfPendingLetters(client.groups, { group: name, moved }, invocation);
       }),
@@ -92,9 +92,9 @@ the group NAME.replay stores which ones are done.
 Example:
   commitlog group replay billing`,
     )
-    .action((name: string, { log: logs = [], toSource = false, ...options }: ReplayOptions) =>
+    .action((name: string, { log: logs, toSource = false, ...options }: ReplayOptions) =>
       withClient(options, invocation, ({ groups }, signal) =>
-        replay(groups, { group: name, logs, toSource, signal }, invocation),
+        replay(groups, { group: name, ...(logs && { logs }), toSource, signal }, invocation),
       ),
     );
   withConnection(group.command('delete'))

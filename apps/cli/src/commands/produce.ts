@@ -17,7 +17,6 @@ import { InputDeletions } from '../records/input-deletions.js';
 import { InputProducer } from '../records/input-producer.js';
 import { PartitionedInput } from '../records/partitioned-input.js';
 import { recordsIn } from '../records/records-in.js';
-import { UnknownFields } from '../records/unknown-fields.js';
 import type { Input } from '../world.js';
 
 interface ProduceOptions extends LogClientOptions {
@@ -92,10 +91,8 @@ Examples:
   find . -print0 | commitlog produce --delimiter '\\0'
   commitlog consume --output ndjson | commitlog produce --format ndjson --servers other:7654`,
     )
-    .action(async (named: string | undefined, given: ProduceOptions) => {
+    .action(async (named: string | undefined, options: ProduceOptions) => {
       const { world } = invocation;
-      const unknownFields = new UnknownFields((message) => world.err.write(`commitlog: warning: ${message}\n`));
-      const options = { ...given, unknownFields };
       if (named !== undefined && options.file !== undefined && named !== options.file) {
         throw new CommandError('usage', `two files are named, ${named} and ${options.file}: append them one by one`);
       }

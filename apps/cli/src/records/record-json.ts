@@ -1,10 +1,10 @@
 import { Buffer, isUtf8 } from 'node:buffer';
 import type { LogRecord, RecordOptions } from '@commitlog/client';
 import { nullHeader } from '@commitlog/record';
-import { bufferOf } from '@commitlog/runtime';
+import { bufferOf, nameAdvice } from '@commitlog/runtime';
 import { CommandError } from '../errors.js';
+import { visible } from '../presentation/invisible.js';
 import { layoutProblem } from './json-layout.js';
-import type { UnknownFields } from './unknown-fields.js';
 
 /** Bytes in JSON: `value` as text if they are valid UTF-8, otherwise `valueBase64`. */
 type Bytes<Name extends string> = { readonly [N in Name | `${Name}Base64`]?: string };
@@ -48,14 +48,12 @@ export function recordJson({
  * The record that one line describes. Its offset, term and time are ignored: the log assigns new
  * ones.
  *
- * @param unknown is told of fields that a record does not have
  * @returns `undefined` for a blank line
  * @throws CommandError `wrong-input` where a byte of the record would be lost or changed
  */
 export function recordOfJson(
   line: Buffer,
   number: number,
-  unknown?: UnknownFields,
 ): { readonly value: Buffer; readonly options: RecordOptions; readonly isTombstone?: true } | undefined {
   try {
     const text = textOf(line);
@@ -67,7 +65,7 @@ export function recordOfJson(
       throw new WrongLine('expected "value" to be a string, found null: to delete a key, write "tombstone":true');
     }
     if (value === undefined) throw new WrongLine('expected "value" or "valueBase64", found neither');
-    unknown?.check(json, number);
+    requireKnownFields(json);
     const headers = headersOf(json);
     const isMarked = headers.some(({ key }) => key === nullHeader);
     if (isDeletion && !isMarked) headers.push({ key: nullHeader });
@@ -80,6 +78,25 @@ export function recordOfJson(
     if (!(error instanceof WrongLine)) throw error;
     throw new CommandError('wrong-input', `line ${number} is not a record: ${error.message}`);
   }
+}
+
+const headerFields = ['key', 'value', 'valueBase64'];
+const recordFields = [...headerFields, 'keyBase64', 'headers', 'producerTimeMs', 'tombstone'];
+/** `consume` also prints where a record was. The log assigns a new place. */
+const placeFields = ['log', 'partition', 'offset', 'term', 'timeMs'];
+
+function requireKnownFields(record: Readonly<Record<string, unknown>>): void {
+  for (const name in record) {
+    if (!recordFields.includes(name) && !placeFields.includes(name)) throw unknownField('field', name, recordFields);
+  }
+  for (const header of Array.isArray(record.headers) ? (record.headers as unknown[]) : []) {
+    if (typeof header !== 'object') continue;
+    for (const name in header) if (!headerFields.includes(name)) throw unknownField('header field', name, headerFields);
+  }
+}
+
+function unknownField(kind: string, name: string, known: readonly string[]): WrongLine {
+  return new WrongLine(`the ${kind} "${visible(name.slice(0, 64))}" would not be stored: ${nameAdvice(name, known)}`);
 }
 
 /** Why a line is refused. */

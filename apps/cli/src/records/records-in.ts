@@ -5,7 +5,6 @@ import { keyIn } from './key-field.js';
 import { jsonLineBytesMax, recordBytesMax } from './limits.js';
 import { recordOfJson } from './record-json.js';
 import { type Piece, Splitter } from './splitter.js';
-import type { UnknownFields } from './unknown-fields.js';
 import { utf8Of } from './utf16.js';
 
 const byteOrderMark = Buffer.from('\uFEFF');
@@ -21,8 +20,6 @@ export interface RecordFormat {
   readonly delimiter: Buffer;
   /** The values are JSON, and this field of each is its key. */
   readonly keyField?: string;
-  /** Checks the lines of `ndjson`. */
-  readonly unknownFields?: UnknownFields;
 }
 
 export interface InputRecord {
@@ -43,7 +40,7 @@ export interface InputRecord {
  */
 export async function* recordsIn(
   chunks: AsyncIterable<Uint8Array>,
-  { format, delimiter, keyField, unknownFields }: RecordFormat,
+  { format, delimiter, keyField }: RecordFormat,
   isCut: () => boolean = () => false,
 ): AsyncGenerator<readonly InputRecord[]> {
   const isJson = format === 'ndjson';
@@ -52,9 +49,7 @@ export async function* recordsIn(
   const splitter = new Splitter({ delimiter, pieceBytesMax, ...(isParsed && { causeOf: layoutProblem }) });
   const recordOf = ({ bytes, line }: Piece): InputRecord | undefined => {
     if (!isParsed) return { value: bytes, options: {}, line };
-    const record: Omit<InputRecord, 'line'> | undefined = isJson
-      ? recordOfJson(bytes, line, unknownFields)
-      : recordOfJsonValue(bytes);
+    const record: Omit<InputRecord, 'line'> | undefined = isJson ? recordOfJson(bytes, line) : recordOfJsonValue(bytes);
     if (record === undefined) return undefined;
     // A tombstone has no value to take the key from.
     if (keyField === undefined || record.isTombstone) return { ...record, line };

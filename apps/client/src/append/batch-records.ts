@@ -1,9 +1,11 @@
 import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
 import { nullHeader, type RecordInput } from '@commitlog/record';
+import { nameAdvice } from '@commitlog/runtime';
 import { invalidCall } from '../failures.js';
 import type { Codec } from '../public/codec.js';
-import { encodeRecord, LogRecord, type NewRecord, type Tombstone } from '../public/record.js';
+import { isPlain, requireOptions } from '../public/options.js';
+import { encodeRecord, isPlaceField, LogRecord, type NewRecord, type Tombstone } from '../public/record.js';
 
 const fields: ReadonlySet<string> = new Set<keyof (NewRecord<unknown> & Tombstone)>([
   'value',
@@ -91,7 +93,6 @@ export function isDeletion({ key, value, headers }: RecordInput): boolean {
   return value?.length === 0 && key !== undefined && headers?.some((header) => header.key === nullHeader) === true;
 }
 
-/** Refuses unknown fields: they are a misplaced option, or data that belongs in the value. */
 function requireRecord(record: NewRecord<unknown> | Tombstone): void {
   if (
     typeof record !== 'object' ||
@@ -100,12 +101,46 @@ function requireRecord(record: NewRecord<unknown> | Tombstone): void {
   ) {
     throw invalidCall(`expected { value, key?, headers? }, got ${shown(record)}`);
   }
-  // A record that was read also has its position.
-  if (record instanceof LogRecord) return;
+  requireRecordFields(record);
+}
+
+/**
+ * Refuses unknown fields: they are a misplaced option, or data that belongs in the value.
+ *
+ * @throws CommitlogError `INVALID_ARGUMENT`
+ */
+export function requireRecordFields(record: NewRecord<unknown> | Tombstone): void {
+  if (typeof record !== 'object' || record instanceof LogRecord) return;
   for (const name in record) {
-    if (fields.has(name)) continue;
-    throw invalidCall(`expected only the fields ${[...fields].join(', ')}, got "${name}": put your data into value`);
+    if (fields.has(name) || isPlaceField(record, name)) continue;
+    throw invalidCall(`a record has no field "${name}": ${nameAdvice(name, [...fields])}. Put your data into value`);
   }
+}
+
+/**
+ * Checks the options of a call that writes one record. They may be a record that was read, which
+ * passes on its key, its headers and its time. They may also repeat the first argument.
+ *
+ * @param first the value to append, or the key to delete
+ * @throws CommitlogError `INVALID_ARGUMENT`
+ */
+export function requireRecordOptions(
+  call: 'append' | 'delete' | 'producer.append' | 'producer.write',
+  first: unknown,
+  options: unknown,
+): void {
+  if (options instanceof LogRecord) return;
+  const own = call === 'delete' ? 'key' : 'value';
+  const mayBeRecord = isPlain(options) && (own in options || 'term' in options);
+  requireOptions(call, mayBeRecord ? withoutRecordFields(options, own, first) : options);
+}
+
+function withoutRecordFields(options: object, own: 'key' | 'value', first: unknown): object {
+  const isRecordField = ([name, value]: [string, unknown]): boolean =>
+    'term' in options
+      ? name === own || name === 'value' || isPlaceField(options, name)
+      : name === own && value === first;
+  return Object.fromEntries(Object.entries(options).filter((field) => !isRecordField(field)));
 }
 
 function shown(value: unknown): string {

@@ -1,9 +1,9 @@
 import type { RecordInput } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
-import { closed, invalidCall, rejected } from '../failures.js';
+import { closed, rejected } from '../failures.js';
 import type { Codec } from '../public/codec.js';
-import { type OptionWarnings, optionsCheck } from '../public/options.js';
+import { requireOptions } from '../public/options.js';
 import {
   type Appended,
   type AppendedBatch,
@@ -12,7 +12,8 @@ import {
   recordOf,
   type Tombstone,
 } from '../public/record.js';
-import { recordsOf } from './batch-records.js';
+import { WatchedPromise } from '../waiting/watched-promise.js';
+import { recordsOf, requireRecordOptions } from './batch-records.js';
 import type { Sender } from './sender.js';
 import type { AppendAgain } from './unsent.js';
 
@@ -38,14 +39,12 @@ export interface LogProducerComponents<T, One, Many> {
   readonly sender: ProducerSender<One, Many>;
   readonly codec: Codec<T>;
   readonly clock: Pick<Clock, 'wallMs'>;
-  readonly unknownOptions?: OptionWarnings | undefined;
-  /** Called once if records of `write` fail. They have no promise that could report it. */
-  readonly onWriteFailed?: (error: CommitlogError) => void;
+  /** Called at the first failure. @returns a function to call once the program has seen it */
+  readonly reportUnlessSeen: (error: CommitlogError) => () => void;
   /** Called when the producer is over and its connection can be closed. */
   readonly onOver: () => void;
 }
 
-const requireRecordOptions = optionsCheck<RecordOptions>('key', 'headers', 'producerTimeMs');
 const resolved = Promise.resolve();
 
 /** A producer with a sender of its own. */
@@ -61,7 +60,9 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
   #ready: Promise<void> | undefined;
   #writable: WritableStream<T> | undefined;
   #closing: Promise<void> | undefined;
-  #hasWriteFailed = false;
+  /** Whether the program has got an error from any call. */
+  #isFailureSeen = false;
+  #onFailureSeen: (() => void) | undefined;
 
   constructor(name: string | undefined, components: LogProducerComponents<T, One, Many>) {
     this.name = name;
@@ -89,6 +90,10 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
   }
 
   append(value: T, options?: RecordOptions): Promise<One> {
+    return this.#handOut(this.#append(value, options));
+  }
+
+  #append(value: T, options: RecordOptions | undefined): Promise<One> {
     const sender = this.#sender;
     if (sender.end?.code === 'CLOSED') return this.#refuseClosed(sender.end);
     try {
@@ -102,22 +107,26 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
     const sender = this.#sender;
     try {
       if (sender.end === undefined)
-        this.#last = sender.write(this.#recordOf('producer.write', value, options), this.#writeFailed);
+        this.#last = sender.write(this.#recordOf('producer.write', value, options), this.#reportFailure);
     } catch (error) {
       void this.#fail(error);
-      throw error;
+      throw this.#seen(error);
     }
     if (sender.end === undefined) return sender.hasRoom;
     if (sender.end.code === 'CLOSED') void this.#refuseClosed(sender.end);
     else sender.failed(sender.end);
-    throw this.#failure ?? sender.end;
+    throw this.#seen(this.#failure ?? sender.end);
   }
 
   appendBatch(records: readonly (NewRecord<T> | Tombstone)[], options?: unknown): Promise<Many> {
+    return this.#handOut(this.#appendBatch(records, options));
+  }
+
+  #appendBatch(records: readonly (NewRecord<T> | Tombstone)[], options: unknown): Promise<Many> {
     const { end } = this.#sender;
     if (end?.code === 'CLOSED') return this.#refuseClosed(end);
     try {
-      requireNoOptions(options);
+      requireOptions('producer.appendBatch', options);
       const { sender, codec, clock } = this.#with;
       const encoded = recordsOf(records, codec, clock.wallMs());
       return this.#asLast(this.#successor?.appendAtomically(encoded) ?? sender.appendBatch(encoded));
@@ -136,20 +145,20 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
       await this.#passedOn;
       if (this.#failure === undefined) return [appended].flat().at(-1) as One | undefined;
     } catch (error) {
-      throw this.#failure ?? error;
+      throw this.#seen(this.#failure ?? error);
     }
-    throw this.#failure;
+    throw this.#seen(this.#failure);
   }
 
   get writable(): WritableStream<T> {
     this.#writable ??= new WritableStream<T>({
       write: async (value) => {
-        this.append(value).catch(ignore);
         try {
+          this.write(value);
           await this.ready;
         } catch (error) {
           // A web stream that has failed calls neither `close` nor `abort`.
-          void this.close();
+          this.close().catch(ignore);
           throw error;
         }
       },
@@ -161,10 +170,9 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
     return this.#writable;
   }
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.#closing ??= this.#close();
-    this.#closing.catch(ignore);
-    return this.#closing;
+    await this.#closing;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -198,17 +206,45 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
     this.#with.onOver();
   }
 
-  #recordOf(call: string, value: T, options: RecordOptions | undefined): RecordInput {
-    const { codec, clock, unknownOptions } = this.#with;
-    requireRecordOptions(options);
-    unknownOptions?.check(call, options);
+  #recordOf(call: 'producer.append' | 'producer.write', value: T, options: RecordOptions | undefined): RecordInput {
+    const { codec, clock } = this.#with;
+    requireRecordOptions(call, value, options);
     return recordOf(codec, value, options, clock.wallMs());
   }
 
-  readonly #writeFailed = (error: CommitlogError): void => {
-    if (!this.#hasWriteFailed) this.#with.onWriteFailed?.(this.#failure ?? error);
-    this.#hasWriteFailed = true;
+  /**
+   * A program need not await an append, because later calls report the producer's failure. Other
+   * failures stay unhandled, and so do those of a program that appends on without these calls.
+   */
+  #handOut<R>(appended: Promise<R>): Promise<R> {
+    const wasClosed = this.#closing !== undefined;
+    const hasIgnoredFailure = this.#onFailureSeen !== undefined;
+    const promise: WatchedPromise<R> = new WatchedPromise((resolve, reject) => {
+      appended.then(resolve, (error: CommitlogError) => {
+        if (promise.isAwaited) this.#seen(error);
+        else if (!wasClosed && this.#sender.end !== undefined) {
+          this.#reportFailure(error);
+          promise.onAwaited = () => this.#seen(error);
+          if (!hasIgnoredFailure) promise.allowRejection();
+        }
+        reject(error);
+      });
+    });
+    return promise;
+  }
+
+  readonly #reportFailure = (error: CommitlogError): void => {
+    if (!this.#isFailureSeen) this.#onFailureSeen ??= this.#with.reportUnlessSeen(this.#failure ?? error);
   };
+
+  /** Notes that the program gets this error. */
+  #seen<E>(error: E): E {
+    if (this.#sender.end === undefined) return error;
+    this.#isFailureSeen = true;
+    this.#onFailureSeen?.();
+    this.#onFailureSeen = undefined;
+    return error;
+  }
 
   /** Remembers the append for which `flush` waits. */
   #asLast<Result extends One | Many>(appended: Promise<Result>): Promise<Result> {
@@ -235,7 +271,7 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
   async #whenReady(): Promise<void> {
     while (this.#sender.end === undefined && !this.#sender.hasRoom)
       await new Promise<void>((resolve) => this.#sender.onProgress(resolve));
-    if (this.#sender.end !== undefined) throw this.#failure ?? this.#sender.end;
+    if (this.#sender.end !== undefined) throw this.#seen(this.#failure ?? this.#sender.end);
   }
 
   async #close(): Promise<void> {
@@ -249,18 +285,10 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
   }
 
   abort(reason: unknown): void {
+    this.#isFailureSeen = true;
     this.#sender.abandon(new CommitlogError('ABORTED', 'the producer was aborted', { cause: reason }));
     this.#with.onOver();
   }
-}
-
-/** Programs without types may pass the options of `log.appendBatch`. */
-function requireNoOptions(options: unknown): void {
-  if (options === undefined) return;
-  const isPlain = typeof options === 'object' && options?.constructor === Object;
-  if (isPlain && Object.values(options).every((value) => value === undefined)) return;
-  const message = 'appendBatch of a producer has no options: for expectedOffset or signal, use `log.appendBatch`';
-  throw invalidCall(message);
 }
 
 function ignore(): void {}

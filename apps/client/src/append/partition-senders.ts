@@ -1,7 +1,7 @@
 import type { RecordInput } from '@commitlog/record';
 import type { CommitlogError } from '../errors.js';
 import { closed, rejected } from '../failures.js';
-import type { AppendedBatch } from '../public/record.js';
+import { type AppendedBatch, copyOfRecord } from '../public/record.js';
 import { isDeletion, optionalKey, requireValidKeys, sizeOf } from './batch-records.js';
 import type { KeyRouter, Placed } from './key-router.js';
 import type { ProducerSender } from './log-producer.js';
@@ -146,10 +146,9 @@ export class PartitionSenders implements ProducerSender<Placed, readonly Placed[
     const { router, deleteStrays } = this.#with;
     this.#claimName();
     const stored = append(router);
-    const appended =
-      deleteStrays === undefined || !records.some(isDeletion)
-        ? stored
-        : stored.then(() => deleteStrays(records)).then(() => stored);
+    // The program may change the bytes meanwhile.
+    const tombstones = deleteStrays === undefined ? [] : records.filter(isDeletion).map(copyOfRecord);
+    const appended = tombstones.length === 0 ? stored : stored.then(() => deleteStrays!(tombstones)).then(() => stored);
     const bytes = records.reduce((sum, record) => sum + sizeOf(record), 0);
     this.#count(appended, bytes);
     return appended;

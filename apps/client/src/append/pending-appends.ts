@@ -175,11 +175,10 @@ export class PendingAppends {
   };
 }
 
-function repeat({ entry, records: views, expectedOffset }: NewAppend, appendAgain: AppendAgain): void {
-  // The records of a batch have getters, which a later copy would lose.
-  const records = views.map(({ key, value, headers, time }) => ({ key, value, headers, time }) as RecordInput);
+function repeat(append: NewAppend, appendAgain: AppendAgain): void {
+  const { entry } = append;
   try {
-    entry.follow(appendAgain({ entry, records, expectedOffset }));
+    entry.follow(appendAgain(append));
   } catch (error) {
     entry.reject(error as CommitlogError);
   }

@@ -217,7 +217,7 @@ export class Sender {
   }
 
   /**
-   * Appends a record after all earlier ones. Do not change its bytes until the promise settles.
+   * Appends a record after all earlier ones. It is copied before this returns.
    *
    * @param partition is added to the result, which saves a second promise for each record
    */

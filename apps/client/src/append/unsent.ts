@@ -1,4 +1,5 @@
 import type { RecordInput } from '@commitlog/record';
+import { copyOfRecord } from '../public/record.js';
 import { Queue } from '../waiting/queue.js';
 import { type PendingAppend, PendingBatch } from './pending-batch.js';
 
@@ -61,7 +62,8 @@ export class Unsent {
   /** Adds an append after all earlier ones. */
   add(append: NewAppend): void {
     if (this.hasSpace) this.#admit(append);
-    else this.#outside.push(append);
+    // The program may change the bytes while they wait.
+    else this.#outside.push({ ...append, records: append.records.map(copyOfRecord) });
   }
 
   /**

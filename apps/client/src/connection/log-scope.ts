@@ -8,11 +8,11 @@ import type { SenderSettings } from '../append/pending-appends.js';
 import type { SenderObserver } from '../append/pending-batch.js';
 import { type ProducerProgress, Sender } from '../append/sender.js';
 import { ProducerTransport, type ProducerTransportInit } from '../append/transport.js';
+import { WritePromises } from '../append/write-promises.js';
 import type { ByName } from '../by-name.js';
 import type { Cluster, ClusterAnswer, Directory } from '../cluster/directory.js';
 import type { CommitlogError } from '../errors.js';
 import { closed } from '../failures.js';
-import type { OptionWarnings } from '../public/options.js';
 import type { Compression } from '../public/settings.js';
 import type { ReadComponents, ReadObserver } from '../read/stream.js';
 import type { LogCalls } from '../shared/shared-calls.js';
@@ -40,9 +40,8 @@ export interface LogScopeComponents extends ConnectionsComponents {
   readonly readObserver?: ReadObserver;
   /** Adds the caller's trace context to a record of a transaction. */
   readonly withTrace?: (record: RecordInput) => RecordInput;
-  readonly unknownOptions?: OptionWarnings;
-  /** As `warn`, but ignores no message. For records that may be lost. */
-  readonly warnAlways?: (problem: CommitlogError) => void;
+  /** Reports the failure of a producer, unless the function that it returns is called. */
+  readonly reportUnlessSeen?: (error: CommitlogError) => () => void;
   /** Called when the servers or the leader of the client's first log have changed. */
   readonly onCluster?: (directory: Directory) => void;
   /** Releases the resources that the client was given. */
@@ -110,6 +109,8 @@ interface Asleep extends ClusterAnswer {
  * A shared scope sleeps while it is idle, and wakes at its next use.
  */
 export class LogScope {
+  /** Only in the first scope. */
+  #writes: WritePromises | undefined;
   readonly init: LogScopeInit;
   readonly components: LogScopeComponents;
   readonly connections: Connections;
@@ -344,6 +345,12 @@ export class LogScope {
   }
 
   /** Never throws. Waits until all appends are settled, which their deadlines limit. */
+  /** Gives a program the outcome of a write that has just begun: see {@link WritePromises}. */
+  handOut<R>(write: Promise<R>): Promise<R> {
+    this.first.#writes ??= new WritePromises();
+    return this.first.#writes.handOut(write);
+  }
+
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;

@@ -38,7 +38,6 @@ class Consumers {
       syncs: new GroupSyncs(world),
       turns,
       observerOf: scope.components.consumerObserver,
-      unknownOptions: scope.components.unknownOptions,
       outputCodecOf: ({ codec, to }) => withNullWarning(codec, to, scope),
     };
   }

@@ -10,7 +10,6 @@ import { CommitlogError } from '../errors.js';
 import { closed, invalid } from '../failures.js';
 import type { BatchOptions, ConsumedLog, ConsumedRecord, Consumer, TransformTarget } from '../public/consumer.js';
 import type { HandlerContext, TransformOutput } from '../public/handler.js';
-import type { OptionWarnings } from '../public/options.js';
 import type { BatchPlace, LogRecord, RecordBatch } from '../public/record.js';
 import type { TransactOutput } from '../public/transactions.js';
 import { decode } from '../read/log-reading.js';
@@ -60,7 +59,6 @@ export interface GroupComponents {
   readonly observerOf?: ((group: string) => ConsumerObserver) | undefined;
   /** For the simulation, because `on.assigned` leaves out the changes of a share. */
   readonly onBegun?: (member: string, assigned: groupsV1.AssignedLog, soughtOffset: number | undefined) => void;
-  readonly unknownOptions?: OptionWarnings | undefined;
   /** The codec for the results of `transform`. Default: that of the target. */
   readonly outputCodecOf?: <U>(target: TransformTarget<U>) => TransformTarget<U>['codec'];
 }
@@ -122,7 +120,7 @@ export class GroupConsumer<T> implements Consumer<T> {
     return this.#workers.shown.map(({ assigned: { log }, cursor, lag, isPaused }) => ({ log, cursor, lag, isPaused }));
   }
 
-  run(handler: (record: LogRecord<T>, context: HandlerContext) => unknown): Promise<void> {
+  run(handler: (record: LogRecord<T>, context: HandlerContext) => unknown, options?: unknown): Promise<void> {
     const { codec, lanes, prefetchBytes } = this.#settings;
     const { clock } = this.#with.world;
     const init = {
@@ -144,7 +142,7 @@ export class GroupConsumer<T> implements Consumer<T> {
         onDefect: this.#onDefect,
       });
     };
-    return this.#start('run', () => requireHandler(handler), processorOf);
+    return this.#start('run', () => requireHandler(handler, 'run', options), processorOf);
   }
 
   runBatches(
@@ -155,8 +153,7 @@ export class GroupConsumer<T> implements Consumer<T> {
     const { clock } = this.#with.world;
     let init: BatchProcessorInit<T>;
     const check = (): void => {
-      this.#with.unknownOptions?.check('runBatches', options);
-      requireHandler(handler);
+      requireHandler(handler, 'runBatches', options);
       init = { codec, handler: this.#observer.handler(handler), settings: batchSettingsOf(options, this.#settings) };
     };
     return this.#start(
@@ -173,9 +170,8 @@ export class GroupConsumer<T> implements Consumer<T> {
     const { codec, group } = this.#settings;
     const { world } = this.#with;
     const check = (): void => {
-      this.#with.unknownOptions?.check('transform', target);
       requireTarget(target, this.#settings);
-      requireHandler(handler);
+      requireHandler(handler, 'transform', target);
     };
     const finder = new OutputFinder(async () => {
       const output = await world.findOutput(target.to, target.toId);
@@ -200,6 +196,7 @@ export class GroupConsumer<T> implements Consumer<T> {
 
   transact(
     handler: (record: LogRecord<T>, context: HandlerContext) => TransactOutput<T> | Promise<TransactOutput<T>>,
+    options?: unknown,
   ): Promise<void> {
     const { codec, group } = this.#settings;
     const { world } = this.#with;
@@ -213,7 +210,7 @@ export class GroupConsumer<T> implements Consumer<T> {
       const giveBack = (): void => this.#member!.giveBack(worker);
       return new TransactProcessor(init, worker, { ...this.#forSteps(attempts), world, onError, giveBack });
     };
-    return this.#start('transact', () => requireHandler(handler), processorOf);
+    return this.#start('transact', () => requireHandler(handler, 'transact', options), processorOf);
   }
 
   [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord<T>, undefined> {
@@ -300,7 +297,7 @@ export class GroupConsumer<T> implements Consumer<T> {
    */
   #start(how: string, check: () => void, processorOf: ProcessorOf, outputLog?: string): Promise<void> {
     const ended = this.#observer.detached(() => this.#runUntilClosed(how, check, processorOf, outputLog));
-    return reportUnawaited(ended, (error) => this.#events.warn(error as CommitlogError));
+    return reportUnawaited(ended, (error) => this.#events.tell('error', error as CommitlogError));
   }
 
   async #runUntilClosed(how: string, check: () => void, processorOf: ProcessorOf, outputLog?: string): Promise<void> {

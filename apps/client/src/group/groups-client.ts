@@ -30,7 +30,7 @@ import type {
   ResetOptions,
   WaitingJob,
 } from '../public/groups.js';
-import { optionsCheck, requireOptions, requireWithin } from '../public/options.js';
+import { requireOptions, requireWithin } from '../public/options.js';
 import { requireSettings } from '../public/settings.js';
 import { wireFrom } from './settings.js';
 import { sharesOf } from './written-results.js';
@@ -44,8 +44,6 @@ const pageMax = 1000;
 const refusalsMax = 5;
 const askAgainMs = 100;
 const jobsFeature = 'list, retry or skip single jobs';
-const requireReplayOptions = optionsCheck<ReplayOptions>('toSource', 'logs', 'onWaiting');
-const requireResetOptions = optionsCheck<ResetOptions>('dryRun', 'logs');
 
 /** Manages consumer groups through any server of the cluster. */
 export class GroupsClient implements Groups {
@@ -56,8 +54,7 @@ export class GroupsClient implements Groups {
   }
 
   async *list(options: { readonly prefix?: string } = {}): AsyncGenerator<GroupSummary, void, undefined> {
-    requireOptions(options);
-    this.#scope.components.unknownOptions?.check('groups.list', options);
+    requireOptions('groups.list', options);
     const { prefix = '' } = options;
     for (let after = '', isFirst = true; isFirst || after !== ''; isFirst = false) {
       const request = { prefix, after, limit: pageMax };
@@ -73,7 +70,7 @@ export class GroupsClient implements Groups {
   }
 
   async describe(name: string, options?: { readonly lag?: boolean }): Promise<GroupDetails> {
-    this.#scope.components.unknownOptions?.check('groups.describe', options);
+    requireOptions('groups.describe', options);
     return await this.#describe(name, options?.lag === false ? { omitsLag: true } : {});
   }
 
@@ -108,10 +105,9 @@ export class GroupsClient implements Groups {
 
   async reset(name: string, options: ResetOptions): Promise<readonly MovedCursor[]> {
     requireSettings(options, "{ to: 'start' }");
-    requireResetOptions(options);
-    this.#scope.components.unknownOptions?.check('groups.reset', options);
-    const { to, logs = [], dryRun = false } = options;
-    const names = typeof logs === 'string' ? [logs] : [...logs];
+    requireOptions('groups.reset', options);
+    const { to, dryRun = false } = options;
+    const names = chosenLogs(options.logs);
     const request = { group: named(name), to: wireFrom(to, 'to'), isDryRun: dryRun };
     const resetLogs = (wanted: string[]): Promise<groupsV1.ResetGroupResponse> =>
       this.#call((client, how, condition) => client.resetGroup({ ...request, logs: wanted, ...condition }, how), {
@@ -130,8 +126,7 @@ export class GroupsClient implements Groups {
   }
 
   async *jobs(name: string, options: JobsOptions = {}): AsyncGenerator<WaitingJob, void, undefined> {
-    requireOptions(options);
-    this.#scope.components.unknownOptions?.check('groups.jobs', options);
+    requireOptions('groups.jobs', options);
     let after = '';
     do {
       const request = { group: named(name), logs: [options.logs ?? []].flat(), after, limit: 0 };
@@ -158,9 +153,8 @@ export class GroupsClient implements Groups {
   }
 
   async *replay(group: string, options: ReplayOptions = {}): AsyncGenerator<ReplayStep, void, undefined> {
-    requireReplayOptions(options);
-    this.#scope.components.unknownOptions?.check('groups.replay', options);
-    const wanted = new Set([options.logs ?? []].flat());
+    requireOptions('groups.replay', options);
+    const wanted = new Set(chosenLogs(options.logs));
     const { logs } = await this.describe(group, { lag: false });
     // Without a warning, a misspelled name looks like a log without dead letters.
     for (const log of [...wanted].filter((name) => !logs.some((each) => each.log === name))) {
@@ -207,7 +201,8 @@ export class GroupsClient implements Groups {
     return found?.logs.map(({ log }) => log) ?? [];
   }
 
-  async delete(name: string): Promise<void> {
+  async delete(name: string, options?: unknown): Promise<void> {
+    requireOptions('groups.delete', options);
     const request = { group: named(name) };
     await this.#call((client, how, condition) => client.deleteGroup({ ...request, ...condition }, how), {
       isRepeatable: false,
@@ -373,4 +368,12 @@ function waitOf({ reason, untilMs, error, ancestor }: groupsV1.LogWait): LogWait
     ...(error !== undefined && { error }),
     ...(ancestor !== undefined && { ancestor }),
   };
+}
+
+/** For the servers, no names mean all logs. A list that a program has filtered must not. */
+function chosenLogs(logs: string | readonly string[] | undefined): string[] {
+  if (logs === undefined) return [];
+  const names = typeof logs === 'string' ? [logs] : Array.from(logs ?? []);
+  if (names.length > 0) return names;
+  throw invalid(`logs: expected at least one name, got ${inspect(logs)}. Leave it out for all logs of the group`);
 }

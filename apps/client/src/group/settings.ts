@@ -17,7 +17,8 @@ import type {
   TransformTarget,
 } from '../public/consumer.js';
 import { durationSetting, msWithin } from '../public/duration.js';
-import { optionsCheck, requireWithin } from '../public/options.js';
+import type { Call } from '../public/option-table.js';
+import { isPlain, requireAtMostOne, requireOptions, requireWithin } from '../public/options.js';
 import { requireSettings } from '../public/settings.js';
 import type { BatchSettings } from './batch-processor.js';
 import type { HandlerLimits } from './handler-calls.js';
@@ -56,19 +57,11 @@ const retryDefault = { first: 100, max: 10_000 };
 const mergedDefault = { maxRecords: 1000, maxBytes: 256 * 1024 };
 /** The other limit, if a program sets only one. */
 const limitsDefault = { maxRecords: 100_000, maxBytes: 16 * mebibyte };
-const requireConsumerSettings = optionsCheck<ConsumerOptions<unknown>>(
-  'from',
-  'maxAttempts',
-  'handlerTimeoutMs',
-  'closeTimeoutMs',
-  'deadLetterLog',
-  'readsDeadLetters',
-);
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */
 export function checkedSettings<T>(settings: ConsumerOptions<T>, defaultCodec: Codec<T>): CheckedSettings<T> {
   requireSettings(settings, "{ group: 'billing', logs: 'orders/*' }");
-  requireConsumerSettings(settings);
+  requireOptions('consumer', settings);
   const { group, from = 'start', concurrency = 1, deadLetterLog, on = {}, codec = defaultCodec } = settings;
   const { maxAttempts = 10, prefetchBytes = 16 * mebibyte } = settings;
   requireGroupName('group', group);
@@ -92,7 +85,7 @@ export function checkedSettings<T>(settings: ConsumerOptions<T>, defaultCodec: C
   const { readsDeadLetters = false } = settings;
   if (deadLetterLog) requireUnread('deadLetterLog', deadLetterLog, { logs, readsDeadLetters });
   requireCodec(codec, 'decode');
-  if (on === null) throw invalid('on: expected an object with callbacks, got null');
+  if (!isPlain(on)) throw invalid(`on: expected an object with callbacks, got ${inspect(on)}`);
   return {
     ...{ group, logs, codec, maxAttempts, prefetchBytes, retryMs, deadLetterLog, readsDeadLetters, on },
     ...{ slowHandlerMs, handlerTimeoutMs, closeTimeoutMs },
@@ -115,7 +108,6 @@ function lanesOf(concurrency: NonNullable<ConsumerOptions<unknown>['concurrency'
   }
   if (unfinished !== undefined) requireWithin('concurrency.unfinished', unfinished, 1, lanesMax);
   requireWithin('concurrency.running', running, 1, unfinished ?? lanesMax);
-  if (typeof shared !== 'boolean') throw invalid(`concurrency.shared: expected true or false, got ${inspect(shared)}`);
   return { by, running, unfinished, isShared: shared };
 }
 
@@ -123,8 +115,11 @@ function lanesOf(concurrency: NonNullable<ConsumerOptions<unknown>['concurrency'
 function retryMsOf<T>(settings: ConsumerOptions<T>): CheckedSettings<T>['retryMs'] {
   // oxlint-disable-next-line typescript/no-deprecated -- released programs use this name
   const { retry, retryMs } = settings;
+  requireAtMostOne(settings, 'retry', 'retryMs');
+  if (retry !== undefined && !isPlain(retry))
+    throw invalid(`retry: expected a value such as { first: '1s', max: '1min' }, got ${inspect(retry)}`);
   if (retryMs === undefined) {
-    if (typeof retry?.first !== 'string' && typeof retry?.max !== 'string') return retryDefault;
+    if (retry?.first === undefined && retry?.max === undefined) return retryDefault;
     const first = retry.first === undefined ? undefined : msWithin('retry.first', retry.first, 1);
     const max = retry.max === undefined ? undefined : msWithin('retry.max', retry.max, first ?? 1);
     // A default gives way to the other part, if they would be out of order.
@@ -138,9 +133,6 @@ function retryMsOf<T>(settings: ConsumerOptions<T>): CheckedSettings<T>['retryMs
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */
 export function batchSettingsOf(options: BatchOptions, limits: HandlerLimits): BatchSettings {
-  if (typeof options !== 'object' || options === null) {
-    throw invalid(`options: expected { maxRecords, maxBytes, maxWaitMs }, got ${inspect(options)}`);
-  }
   const splitsStored = options.maxRecords !== undefined || options.maxBytes !== undefined;
   const defaults = splitsStored ? limitsDefault : mergedDefault;
   const { maxRecords = defaults.maxRecords, maxBytes = defaults.maxBytes } = options;
@@ -163,12 +155,14 @@ export function requireGroupName(setting: string, name: string): void {
 }
 
 /**
- * Without this check, each record would fail and become a dead letter.
+ * Checks the arguments of a call that starts a consumer. With a handler that is no function, each
+ * record would fail and become a dead letter.
  *
  * @throws CommitlogError `INVALID_ARGUMENT`
  */
-export function requireHandler(handler: unknown): void {
+export function requireHandler(handler: unknown, call: Call, options: unknown): void {
   if (typeof handler !== 'function') throw invalid(`handler: expected a function, got ${inspect(handler)}`);
+  requireOptions(call, options);
 }
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */
@@ -232,6 +226,7 @@ function requirePattern(log: string): void {
 export function wireFrom(from: ConsumeFrom, setting = 'from'): groupsV1.GroupMember['from'] {
   if (from === 'start' || from === 'end') return { $case: from, value: true };
   if (typeof from === 'object' && from !== null) {
+    requireAtMostOne(from, 'offset', 'time');
     if ('time' in from && Number.isSafeInteger(from.time)) return { $case: 'timeMs', value: BigInt(from.time) };
     if ('offset' in from && Number.isSafeInteger(from.offset) && from.offset >= 0) {
       return { $case: 'offset', value: BigInt(from.offset) };

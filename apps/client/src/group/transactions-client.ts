@@ -25,8 +25,7 @@ export class TransactionsClient implements Transactions {
 
   async *list(options: TransactionListOptions = {}): AsyncGenerator<TransactionSummary, void, undefined> {
     const scope = this.#scope;
-    requireOptions(options);
-    scope.components.unknownOptions?.check('transactions.list', options);
+    requireOptions('transactions.list', options);
     const log = options.log === undefined ? '' : named('log', options.log);
     let after = '';
     do {

@@ -2,12 +2,11 @@ import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
 import type { WaitReason } from '@commitlog/api/client';
 import { isTombstone, type RecordInput, type RecordView } from '@commitlog/record';
-import { sizeOf } from '../append/batch-records.js';
+import { requireRecordFields, sizeOf } from '../append/batch-records.js';
 import { CommitlogError } from '../errors.js';
-import { invalid } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import type { HandlerContext, OutputRecord, TransformOutput } from '../public/handler.js';
-import { type AppendOptions, encodeRecord, type LogRecord, type Tombstone, tombstoneOf } from '../public/record.js';
+import { encodeRecord, type LogRecord, type Tombstone, tombstoneOf } from '../public/record.js';
 import { decode, wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
 import type { LogWorker } from './log-worker.js';
@@ -172,9 +171,7 @@ export class TransformProcessor<T, U> implements Processor {
       const message = `result of the handler: expected { value }, a list of them, or undefined, got ${found}`;
       throw new CommitlogError('INVALID_ARGUMENT', message);
     }
-    if (records.some((record) => (record as AppendOptions).expectedOffset !== undefined)) {
-      throw invalid('expectedOffset: expected none, because the results of several records share a batch');
-    }
+    for (const record of records) requireRecordFields(record);
     return records.map((record) =>
       copyOf(
         passesDeletionOn(record, input, inputValue)

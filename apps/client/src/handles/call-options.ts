@@ -1,31 +1,18 @@
 /** Checks the options of calls to a log or a partitioned log. */
 import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
+import { requireRecordOptions } from '../append/batch-records.js';
 import type { SenderSettings } from '../append/pending-appends.js';
-import type { LogScope } from '../connection/log-scope.js';
 import { invalidCall } from '../failures.js';
 import { durationSetting } from '../public/duration.js';
-import { optionsCheck, requireSignal } from '../public/options.js';
+import { isPlain, requireAtMostOne, requireOptions } from '../public/options.js';
 import type { ProducerSettings } from '../public/producer.js';
 import type { ReadFrom } from '../public/reading.js';
 import type { AppendBatchOptions, AppendOptions } from '../public/record.js';
 
-const requireAppendOptionNames = optionsCheck<AppendOptions>(
-  'expectedOffset',
-  'key',
-  'headers',
-  'producerTimeMs',
-  'signal',
-);
-const requireProducerSettings = optionsCheck<ProducerSettings>('name');
-
 /** Checks the settings of a producer, and returns those of its senders. */
-export function senderSettingsOf(
-  settings: ProducerSettings,
-  { components }: LogScope,
-): Pick<SenderSettings, 'mode' | 'isNamed' | 'settleMs'> {
-  requireProducerSettings(settings);
-  components.unknownOptions?.check('producer', settings);
+export function senderSettingsOf(settings: ProducerSettings): Pick<SenderSettings, 'mode' | 'isNamed' | 'settleMs'> {
+  requireOptions('producer', settings);
   const { name } = settings;
   if (name !== undefined) requireName(name);
   // oxlint-disable-next-line typescript/no-deprecated -- released programs use this name
@@ -34,22 +21,22 @@ export function senderSettingsOf(
   return { mode: 'stream', isNamed: name !== undefined, settleMs };
 }
 
+/** @throws CommitlogError `INVALID_ARGUMENT` */
 export function requireBatchOptions(options: AppendBatchOptions): void {
-  // An offset or a second list of records would be ignored.
-  if (typeof options !== 'object' || Array.isArray(options)) {
-    throw invalidCall(`options: expected { expectedOffset?, signal? }, got ${inspect(options, { depth: 0 })}`);
-  }
-  requireAppendOptions(options);
-  if (hasRecordOptions(options)) {
+  if (isPlain(options) && hasRecordOptions(options)) {
     throw invalidCall('key, headers and producerTimeMs belong to each record: write [{ value, key }]');
   }
+  requireOptions('appendBatch', options);
+  if (options.expectedOffset !== undefined) requireOffset('expectedOffset', options.expectedOffset);
 }
 
-/** @throws CommitlogError `INVALID_ARGUMENT` */
-export function requireAppendOptions(options: AppendOptions): void {
-  requireAppendOptionNames(options);
+/**
+ * @param first the value to append, or the key to delete
+ * @throws CommitlogError `INVALID_ARGUMENT`
+ */
+export function requireAppendOptions(call: 'append' | 'delete', first: unknown, options: AppendOptions): void {
+  requireRecordOptions(call, first, options);
   if (options.expectedOffset !== undefined) requireOffset('expectedOffset', options.expectedOffset);
-  requireSignal(options.signal);
 }
 
 export function hasRecordOptions({ key, headers, producerTimeMs }: AppendOptions): boolean {
@@ -69,6 +56,7 @@ function isCount(value: unknown): boolean {
 export function requireFrom(from: ReadFrom): void {
   if (from === 'start' || from === 'end') return;
   if (typeof from === 'object' && from !== null) {
+    requireAtMostOne(from, 'offset', 'time', 'last');
     if ('lineage' in from && from.lineage !== undefined && typeof from.lineage !== 'string') {
       throw invalidCall(`from.lineage: expected that of an earlier read, got ${inspect(from.lineage)}`);
     }

@@ -7,7 +7,7 @@ import type { Cluster } from '../cluster/directory.js';
 import { askAnyServer } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
-import { closed, invalidCall, namesPartitions, rejected } from '../failures.js';
+import { closed, invalidCall, namesPartitions } from '../failures.js';
 import { consumersOf } from '../group/consumers.js';
 import { GroupsClient } from '../group/groups-client.js';
 import { nameLost } from '../group/output-finder.js';
@@ -31,7 +31,7 @@ import type {
 import type { Consumer, WorkerSettings } from '../public/consumer.js';
 import type { Groups } from '../public/groups.js';
 import type { Logs, PartitionedLogSettings } from '../public/logs.js';
-import { optionsCheck, requireSignal } from '../public/options.js';
+import { requireOptions } from '../public/options.js';
 import type { Producer, ProducerSettings } from '../public/producer.js';
 import type { Quotas } from '../public/quotas.js';
 import type { InPartition, Reading, ReadOptions } from '../public/reading.js';
@@ -61,17 +61,11 @@ import {
   requireOffset,
 } from './call-options.js';
 import { lookUpKey } from './key-lookup.js';
-import { hasOtherValue, warnOfMisplacedName } from './misplaced-name.js';
+import { warnOfMisplacedName } from './misplaced-name.js';
 import { PartitionedView } from './partitioned-log.js';
 import { findPartitions, Partitions } from './partitions.js';
 import { handleProducer } from './producers.js';
 import { RoutedReading } from './routed-reading.js';
-
-const requireReadOptions = optionsCheck<ReadOptions>('from', 'cursor', 'consistency', 'atLeast', 'logId');
-const requireTransactionOptions = optionsCheck<TransactionOptions>('signal');
-const requireGetOptions = optionsCheck<GetOptions>('logId');
-const requireLookupOptions = optionsCheck<LookupOptions<unknown>>('maxBytes', 'allPartitions');
-const requireTableOptions = optionsCheck<TableOptions<unknown>>('maxBytes');
 
 const tableBytesMaxDefault = 256 * 1024 * 1024;
 
@@ -129,20 +123,18 @@ export class LogHandle<T> implements Commitlog<T> {
 
   append(value: T, options: AppendOptions = {}): Promise<Appended> {
     try {
-      requireAppendOptions(options);
+      requireAppendOptions('append', value, options);
       const { expectedOffset, signal } = options;
       const { components } = this.#scope;
-      components.unknownOptions?.check('append', options);
-      if (typeof value === 'string' && hasOtherValue(options, value)) warnOfMisplacedName('append', value, this.#scope);
       const record = recordOf(
         this.#encoder,
         value,
         hasRecordOptions(options) ? options : undefined,
         components.clock.wallMs(),
       );
-      return this.#router().append(record, expectedOffset, signal);
+      return this.#scope.handOut(this.#router().append(record, expectedOffset, signal));
     } catch (error) {
-      return rejected(error);
+      return this.#scope.handOut(Promise.reject(error));
     }
   }
 
@@ -153,44 +145,37 @@ export class LogHandle<T> implements Commitlog<T> {
     try {
       requireBatchOptions(options);
       const { components } = this.#scope;
-      components.unknownOptions?.check('appendBatch', options);
       const encoded = recordsOf(records, this.#encoder, components.clock.wallMs());
-      return this.#router().appendBatch(encoded, options.expectedOffset, options.signal);
+      return this.#scope.handOut(this.#router().appendBatch(encoded, options.expectedOffset, options.signal));
     } catch (error) {
-      return rejected(error);
+      return this.#scope.handOut(Promise.reject(error));
     }
   }
 
   delete(key: Uint8Array | string, options: DeleteOptions = {}): Promise<Appended> {
     try {
-      requireAppendOptions(options);
+      requireAppendOptions('delete', key, options);
       const { components } = this.#scope;
-      components.unknownOptions?.check('delete', options);
       // A program that passes options, or has named its log in `connect`, means a key.
       const mayMeanLog = this.name === 'default' && typeof key === 'string' && Object.keys(options).length === 0;
-      if (mayMeanLog) warnOfMisplacedName('delete', key, this.#scope);
+      if (mayMeanLog) warnOfMisplacedName(key, this.#scope);
       const { headers, producerTimeMs, expectedOffset, signal } = options;
       const record = tombstoneOf({ key, headers, producerTimeMs }, components.clock.wallMs());
-      return this.#router().append(record, expectedOffset, signal);
+      return this.#scope.handOut(this.#router().append(record, expectedOffset, signal));
     } catch (error) {
-      return rejected(error);
+      return this.#scope.handOut(Promise.reject(error));
     }
   }
 
   transaction(parts: readonly TransactionPart<T>[], options: TransactionOptions = {}): Promise<Appended[][]> {
     try {
-      requireTransactionOptions(options);
-      requireSignal(options.signal);
-      const { components, isClosedToHandles } = this.#scope;
-      components.unknownOptions?.check('transaction', options);
+      const { isClosedToHandles } = this.#scope;
+      requireOptions('transaction', options);
       if (isClosedToHandles) throw closed('the log', { outcome: 'not-applied' });
       const transactor = transactorOf(this.#scope);
-      const running = transactor.run(transactor.encode(parts, this.#codec), { signal: options.signal });
-      // Avoid an unhandled rejection when no caller awaits this promise.
-      running.catch(() => {});
-      return running;
+      return this.#scope.handOut(transactor.run(transactor.encode(parts, this.#codec), { signal: options.signal }));
     } catch (error) {
-      return rejected(error);
+      return this.#scope.handOut(Promise.reject(error));
     }
   }
 
@@ -199,15 +184,14 @@ export class LogHandle<T> implements Commitlog<T> {
   }
 
   read(options: ReadOptions = {}): Reading<T> {
-    requireReadOptions(options);
-    this.#scope.components.unknownOptions?.check('read', options);
-    if (typeof options === 'string') warnOfMisplacedName('read', options, this.#scope);
+    requireOptions('read', options);
+    if (options.onSkipped !== undefined && options.cursor === undefined)
+      throw invalidCall('onSkipped: expected it only together with `cursor`. Other reads skip no record');
     const plain = options.cursor === undefined ? this.#read(options) : this.#readWithCursor(options.cursor, options);
     return new RoutedReading(options, { scope: this.#scope, plain, handleOf: (scope) => handleOf(scope, this.#codec) });
   }
 
   consumer<U = T>(settings: WorkerSettings<U>): Consumer<U> {
-    this.#scope.components.unknownOptions?.check('consumer', settings);
     // Without a codec of its own, the consumer has values of this log's type.
     return consumersOf(this.#scope).open(settings, this.#codec as unknown as Codec<U>);
   }
@@ -223,9 +207,6 @@ export class LogHandle<T> implements Commitlog<T> {
     requireGroupName('cursor', cursor);
     requireFrom(from);
     if (typeof from === 'object' && 'last' in from) throw invalidCall('from: { last } cannot be used with a cursor');
-    if (onSkipped !== undefined && typeof onSkipped !== 'function') {
-      throw invalidCall(`onSkipped: expected a function, got ${typeof onSkipped}`);
-    }
     // Check the options now, as a read without a cursor does.
     void this.#read({ ...options, from }).close();
     const { init } = this.#scope;
@@ -245,7 +226,6 @@ export class LogHandle<T> implements Commitlog<T> {
     const { from = 'start', follow = false, limit = Number.POSITIVE_INFINITY, consistency, atLeast, signal } = options;
     const isForkSource = options.forkSource === true;
     requireFrom(from);
-    requireSignal(signal);
     if (limit !== Number.POSITIVE_INFINITY) requireOffset('limit', limit);
     if (atLeast !== undefined) requireOffset('atLeast.offset', atLeast.offset);
     if (consistency !== undefined && consistency !== 'committed' && consistency !== 'linearizable') {
@@ -283,8 +263,7 @@ export class LogHandle<T> implements Commitlog<T> {
   }
 
   async get(at: number | (Position & Partial<InPartition>), given: GetOptions = {}): Promise<LogRecord<T>> {
-    requireGetOptions(given);
-    this.#scope.components.unknownOptions?.check('get', given);
+    requireOptions('get', given);
     const { signal, logId, forkSource = false } = given;
     const offset = typeof at === 'number' ? at : at?.offset;
     requireOffset('offset', offset);
@@ -331,7 +310,7 @@ export class LogHandle<T> implements Commitlog<T> {
 
   log<U = T>(name: string, options?: { readonly codec?: Codec<U> | undefined }): Commitlog<U> {
     if (typeof name !== 'string' || !isLogName(name)) throw invalidCall(logNameProblem(String(name)));
-    this.#scope.components.unknownOptions?.check('log', options);
+    requireOptions('log', options);
     const codec = options?.codec;
     if (codec !== undefined) requireCodec(codec, 'encode', 'decode');
     // Without a codec of its own, the log has values of this log's type.
@@ -343,7 +322,7 @@ export class LogHandle<T> implements Commitlog<T> {
     partitions?: number,
     settings: PartitionedLogSettings = {},
   ): Promise<PartitionedLog<T>> {
-    this.#scope.components.unknownOptions?.check('partitioned', settings);
+    requireOptions('partitioned', settings);
     if (partitions === undefined && Object.values(settings ?? {}).some((value) => value !== undefined)) {
       throw invalidCall('partitions: expected a number, because settings are for creating the log');
     }
@@ -354,19 +333,17 @@ export class LogHandle<T> implements Commitlog<T> {
   }
 
   async table<U = T>(name: string, options: TableOptions<U> = {}): Promise<Table<U>> {
-    requireTableOptions(options);
     const { init, components, first } = this.#scope;
-    components.unknownOptions?.check('table', options);
+    requireOptions('table', options);
     // Without a codec of its own, the table has values of this log's type.
     const { codec = this.#codec as unknown as Codec<U>, maxBytes = tableBytesMaxDefault, signal } = options;
     requireCodec(codec, 'encode', 'decode');
     requireOffset('maxBytes', maxBytes);
-    requireSignal(signal);
     const logs = new ConnectedLogs(named(name), first);
-    const { clock, random, warn, unknownOptions } = components;
+    const { clock, random, warn } = components;
     const table = new LogTable(
       { name, codec: withNullWarning(codec, name, first), maxBytes, deadlineMs: init.deadlineMs },
-      { logs, clock, random, warn, unknownOptions },
+      { logs, clock, random, warn, handOut: (write) => first.handOut(write) },
     );
     await table.load(signal);
     return table;
@@ -377,12 +354,10 @@ export class LogHandle<T> implements Commitlog<T> {
     key: Uint8Array | string,
     options: LookupOptions<U> = {},
   ): Promise<FoundRecord<U> | undefined> {
-    requireLookupOptions(options);
-    this.#scope.components.unknownOptions?.check('lookup', options);
-    const { codec = this.#codec as unknown as Codec<U>, maxBytes, signal } = options;
+    requireOptions('lookup', options);
+    const { codec = this.#codec as unknown as Codec<U>, maxBytes } = options;
     requireCodec(codec, 'decode');
     if (maxBytes !== undefined) requireOffset('maxBytes', maxBytes);
-    requireSignal(signal);
     return await lookUpKey(this.#scope, named(name), key, { ...options, codec });
   }
 

@@ -2,7 +2,7 @@ import type { PartitionHash } from '@commitlog/api/client';
 import { optionalKey, recordsOf, requireKey } from '../append/batch-records.js';
 import type { Placed } from '../append/key-router.js';
 import type { LogScope } from '../connection/log-scope.js';
-import { closed, invalidCall, rejected } from '../failures.js';
+import { closed, invalidCall } from '../failures.js';
 import { withNullWarning } from '../logs/null-values.js';
 import { type Codec, requireCodec } from '../public/codec.js';
 import type {
@@ -14,7 +14,7 @@ import type {
   KeyedAppendOptions,
   PartitionedLog,
 } from '../public/commitlog.js';
-import { optionsCheck } from '../public/options.js';
+import { requireOptions } from '../public/options.js';
 import type { PartitionedProducer, ProducerSettings } from '../public/producer.js';
 import type { PartitionedReading, PartitionedReadOptions, ReadOptions } from '../public/reading.js';
 import {
@@ -28,8 +28,6 @@ import {
 import { requireAppendOptions, requireBatchOptions, senderSettingsOf } from './call-options.js';
 import type { OpenSenders, Partitions } from './partitions.js';
 import { producerOf } from './producers.js';
-
-const requireReadOptions = optionsCheck<PartitionedReadOptions>('offsets');
 
 export type HandleOf = <T>(scope: LogScope, codec: Codec<T>) => Commitlog<T>;
 
@@ -72,14 +70,15 @@ export class PartitionedView<T> implements PartitionedLog<T> {
 
   append(value: T, options: AppendOptions = {}): Promise<Placed> {
     try {
-      requireAppendOptions(options);
+      requireAppendOptions('append', value, options);
       const { expectedOffset, signal } = options;
       const key = optionalKey(options.key);
       if (key === undefined && expectedOffset !== undefined) this.#log.requireOneOrder();
-      this.#log.client.components.unknownOptions?.check('append', options);
-      return this.#log.append(recordOf(this.#encoder, value, options, this.#nowMs), expectedOffset, signal, key);
+      return this.#log.client.handOut(
+        this.#log.append(recordOf(this.#encoder, value, options, this.#nowMs), expectedOffset, signal, key),
+      );
     } catch (error) {
-      return rejected(error);
+      return this.#log.client.handOut(Promise.reject(error));
     }
   }
 
@@ -89,25 +88,27 @@ export class PartitionedView<T> implements PartitionedLog<T> {
   ): Promise<readonly Placed[]> {
     try {
       requireBatchOptions(options);
-      this.#log.client.components.unknownOptions?.check('appendBatch', options);
       if (options.expectedOffset !== undefined) {
         throw invalidCall('expectedOffset belongs to one partition: use `partitionOf(key).appendBatch`');
       }
-      return this.#log.appendEach(recordsOf(records, this.#encoder, this.#nowMs), options.signal);
+      return this.#log.client.handOut(
+        this.#log.appendEach(recordsOf(records, this.#encoder, this.#nowMs), options.signal),
+      );
     } catch (error) {
-      return rejected(error);
+      return this.#log.client.handOut(Promise.reject(error));
     }
   }
 
   delete(key: Uint8Array | string, options: DeleteOptions = {}): Promise<Placed> {
     try {
       requireKey(key);
-      requireAppendOptions(options);
-      this.#log.client.components.unknownOptions?.check('delete', options);
+      requireAppendOptions('delete', key, options);
       const { headers, producerTimeMs, expectedOffset, signal } = options;
-      return this.#log.append(tombstoneOf({ key, headers, producerTimeMs }, this.#nowMs), expectedOffset, signal);
+      return this.#log.client.handOut(
+        this.#log.append(tombstoneOf({ key, headers, producerTimeMs }, this.#nowMs), expectedOffset, signal),
+      );
     } catch (error) {
-      return rejected(error);
+      return this.#log.client.handOut(Promise.reject(error));
     }
   }
 
@@ -131,6 +132,7 @@ export class PartitionedView<T> implements PartitionedLog<T> {
 
   read(options: PartitionedReadOptions = {}): PartitionedReading<T> {
     this.#requireForAll(options);
+    requireOptions('partitioned.read', options);
     return this.#log.read(options, (partition) => this.partitions[partition]!);
   }
 
@@ -148,7 +150,7 @@ export class PartitionedView<T> implements PartitionedLog<T> {
     options: { readonly deletesStrays: boolean },
   ): OpenSenders & { readonly producer: PartitionedProducer<T> } {
     const { client } = this.#log;
-    const how = senderSettingsOf(settings, client);
+    const how = senderSettingsOf(settings);
     if (client.isClosed) throw closed('the log', { outcome: 'not-applied' });
     const { name } = settings;
     const opened = this.#log.openSenders(name, how, options);
@@ -157,8 +159,7 @@ export class PartitionedView<T> implements PartitionedLog<T> {
 
   /** Refuses options that make sense for only one log. */
   #requireForAll(options: PartitionedReadOptions): void {
-    requireReadOptions(options);
-    const { from, atLeast, logId } = options as ReadOptions;
+    const { from, atLeast, logId } = Object(options) as ReadOptions;
     if (!('offset' in Object(from)) && atLeast === undefined && logId === undefined) return;
     throw invalidCall(
       `from.offset, atLeast and logId belong to one log, but "${this.name}" has the partitions ${this.name}/0 to ${this.name}/${this.partitions.length - 1}: use \`offsets\` or \`consistency\`, or read one of \`partitions\``,

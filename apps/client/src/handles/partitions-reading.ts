@@ -292,7 +292,8 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
 }
 
 /** The options for one partition. @param isNew all its records are newer than the read */
-export function partOptions(options: PartitionedReadOptions, isNew: boolean): ReadOptions {
+export function partOptions(all: PartitionedReadOptions, isNew: boolean): ReadOptions {
+  const { offsets: _, lineages: __, ...options } = all;
   const { from, signal } = options;
   return {
     ...options,

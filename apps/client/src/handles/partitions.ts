@@ -192,6 +192,7 @@ export class Partitions implements FoundPartitions {
     const { count } = this.partitioning;
     if (!Array.isArray(lineages))
       throw invalidCall(`lineages: expected those of an earlier read, got ${inspect(lineages)}`);
+    if (lineages.length > 0 && offsets.length === 0) throw invalidCall('lineages: expected them only with `offsets`');
     const isValid = (offset?: number): boolean => offset === undefined || (Number.isSafeInteger(offset) && offset >= 0);
     if (Array.isArray(offsets) && offsets.length <= count && offsets.every(isValid)) return;
     throw invalidCall(`offsets: expected a list of up to ${count} offsets, by partition, got ${inspect(offsets)}`);

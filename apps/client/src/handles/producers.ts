@@ -17,21 +17,20 @@ export interface ProducerInit<T> {
 export function producerOf<T, One extends Appended, Many extends One | readonly One[]>(
   { log, name, codec }: ProducerInit<T>,
   { sender, release }: { readonly sender: ProducerSender<One, Many>; readonly release: () => void },
-  { components: { clock, unknownOptions, warnAlways } }: LogScope,
+  { components: { clock, reportUnlessSeen } }: LogScope,
 ): LogProducer<T, One, Many> {
   return new LogProducer(name, {
     sender,
     codec,
     clock,
-    unknownOptions,
-    onWriteFailed: (error) => warnAlways?.(writesFailed(log, error)),
+    reportUnlessSeen: (error) => reportUnlessSeen?.(writesFailed(log, error)) ?? (() => {}),
     onOver: release,
   });
 }
 
 /** The producer of a handle. As its other appends do, it begins with the sender of a plain log. */
 export function handleProducer<T>(settings: ProducerSettings, codec: Codec<T>, scope: LogScope): Producer<T> {
-  const how = senderSettingsOf(settings, scope);
+  const how = senderSettingsOf(settings);
   if (scope.isClosedToHandles) throw closed('the log', { outcome: 'not-applied' });
   const { name } = settings;
   const plain = scope.openSender(name, how);

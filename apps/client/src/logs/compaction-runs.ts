@@ -7,7 +7,6 @@ import type { LogScope } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
 import { aborted, invalid } from '../failures.js';
 import type { CompactedLog, CompactionRun, CompactOptions, LogDescription, LogDetails } from '../public/logs.js';
-import { requireSignal } from '../public/options.js';
 import { compactionStatusOf } from './log-messages.js';
 import { partitionMissing } from './partitions-client.js';
 
@@ -34,7 +33,6 @@ export async function compactLogs(
   { signal, onProgress }: CompactOptions,
   { scope, describe }: CompactionComponents,
 ): Promise<CompactedLog[]> {
-  requireSignal(signal);
   if (onProgress !== undefined && typeof onProgress !== 'function') {
     throw invalid(`onProgress: expected a function, got ${inspect(onProgress, { depth: 0 })}`);
   }

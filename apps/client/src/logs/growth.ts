@@ -17,12 +17,12 @@ export interface PlannedChange {
 }
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */
-export function requireGrowth({ partitions, unordered = false, dryRun, ...others }: LogChange): void {
+export function requireGrowth(change: LogChange): void {
+  const { partitions, unordered: _, dryRun, ...others } = change;
   if (dryRun && Object.values(others).some((value) => value !== undefined)) {
     throw invalid(`dryRun: expected only partitions with it, got ${inspect(others)}, which would be changed`);
   }
   if (partitions !== undefined) requirePartitioning(partitions, {});
-  if (typeof unordered !== 'boolean') throw invalid(`unordered: expected true or false, got ${inspect(unordered)}`);
 }
 
 /** Changes the other settings first: a growth cannot be undone if they are refused. */

@@ -15,13 +15,9 @@ import type {
   LogPartition,
   LogSettings,
   LogState,
-  NameOptions,
   Retention,
 } from '../public/logs.js';
-import { optionsCheck } from '../public/options.js';
-
-const requireLogSettings = optionsCheck<LogSettings>('replicas', 'retention', 'compact', 'archive');
-const requireRetention = optionsCheck<NonNullable<LogSettings['retention']>>('maxAge', 'maxAgeMs', 'maxBytes');
+import { isPlain, requireAtMostOne } from '../public/options.js';
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */
 export function named(name: string): string {
@@ -29,25 +25,30 @@ export function named(name: string): string {
   throw invalid(logNameProblem(String(name)));
 }
 
-/** The text `'false'` must not skip a guard. */
-export function forceOf({ force }: NameOptions): boolean | undefined {
-  if (force === undefined || typeof force === 'boolean') return force;
-  throw invalid(`force: expected true or false, got ${inspect(force)}`);
-}
-
-/** Checks the result of a function. Its `maxAge` replaces a `maxAgeMs` copied from the log. */
+/** Checks the result of a function. A duration replaces the number that was copied from the log. */
 export function returnedSettings(settings: LogChange): LogChange {
   if (settings instanceof Promise) throw invalid('expected settings, got a promise: use a function that is not async');
-  if (settings?.retention?.maxAge === undefined) return settings;
-  const { maxAgeMs: _, ...retention } = settings.retention;
-  return { ...settings, retention };
+  const changed: Record<string, unknown> = { ...settings };
+  for (const [setting, text, ms] of durations) {
+    const given = changed[setting];
+    if (isPlain(given) && Reflect.get(given, text) !== undefined) changed[setting] = { ...given, [ms]: undefined };
+  }
+  return isPlain(settings) ? changed : settings;
 }
+
+/** The durations that have two forms. */
+const durations = [
+  ['retention', 'maxAge', 'maxAgeMs'],
+  ['compact', 'minAge', 'minAgeMs'],
+  ['compact', 'tombstoneAge', 'tombstoneMs'],
+  ['archive', 'after', 'afterMs'],
+] as const;
 
 export function wireSettings(
   settings: LogSettings,
 ): Pick<logsV1.CreateLogRequest, 'replicas' | 'retention' | 'compaction' | 'archive'> {
-  requireLogSettings(settings);
   const { replicas, retention, compact, archive } = settings;
+  for (const [setting, text, ms] of durations) requireAtMostOne(Object(settings[setting]), text, ms);
   if (replicas !== undefined && ![1, 3, 5].includes(replicas)) {
     throw invalid(`replicas: expected 1, 3 or 5, got ${String(replicas)}`);
   }
@@ -62,19 +63,14 @@ export function wireSettings(
 function wireRetention(retention: LogSettings['retention']): logsV1.Retention | undefined {
   if (retention === undefined) return undefined;
   // Any other value would mean "no limits", and `change` would remove the limits of the log.
-  if (typeof retention !== 'object' || retention === null) {
+  if (!isPlain(retention)) {
     throw invalid(`retention: expected an object such as { maxAge: '30d' }, got ${inspect(retention)}`);
   }
-  requireRetention(retention);
   const {
     maxAge,
     maxAgeMs = maxAge === undefined ? undefined : msOf('retention.maxAge', maxAge),
     maxBytes,
   } = retention;
-  const [other] = Object.entries(retention).find(([, value]) => value !== undefined) ?? [];
-  if (maxAgeMs === undefined && maxBytes === undefined && other !== undefined) {
-    throw invalid(`retention: expected maxAge, maxAgeMs or maxBytes, got "${other}". Use {} for no limits`);
-  }
   return {
     maxAgeMs: wireLimit('retention.maxAgeMs', maxAgeMs, 1),
     maxBytes: wireLimit('retention.maxBytes', maxBytes, 1),
@@ -84,16 +80,10 @@ function wireRetention(retention: LogSettings['retention']): logsV1.Retention | 
 function wireCompaction(compact: LogSettings['compact']): logsV1.Compaction | undefined {
   if (compact === undefined || compact === false) return undefined;
   if (compact === true) return {};
-  if (typeof compact !== 'object' || compact === null) {
+  if (!isPlain(compact)) {
     throw invalid(`compact: expected true, or an object such as { minAge: '1h' }, got ${inspect(compact)}`);
   }
-  const { minAge, minAgeMs, tombstoneAge, tombstoneMs, enable = false, ...others } = compact;
-  if (typeof enable !== 'boolean') throw invalid(`compact.enable: expected true or false, got ${inspect(enable)}`);
-  // With a misspelled time, records would be removed too early.
-  const [other] = Object.entries(others).find(([, value]) => value !== undefined) ?? [];
-  if (other !== undefined) {
-    throw invalid(`compact: expected minAge, minAgeMs, tombstoneAge, tombstoneMs or enable, got "${other}"`);
-  }
+  const { minAge, minAgeMs, tombstoneAge, tombstoneMs } = compact;
   const timeOf = (name: string, text: string | undefined) => (text === undefined ? text : msOf(name, text));
   return {
     minAgeMs: wireLimit('compact.minAgeMs', timeOf('compact.minAge', minAge) ?? minAgeMs, 0),
@@ -104,13 +94,10 @@ function wireCompaction(compact: LogSettings['compact']): logsV1.Compaction | un
 function wireArchive(archive: LogSettings['archive']): logsV1.Archive | undefined {
   if (archive === undefined) return undefined;
   if (archive === false) return {};
-  if (typeof archive !== 'object' || archive === null) {
+  if (!isPlain(archive)) {
     throw invalid(`archive: expected false, or an object such as { after: '2d' }, got ${inspect(archive)}`);
   }
-  const { after, afterMs, ...others } = archive;
-  // A misspelled age would turn the archive off.
-  const [other] = Object.entries(others).find(([, value]) => value !== undefined) ?? [];
-  if (other !== undefined) throw invalid(`archive: expected after or afterMs, got "${other}"`);
+  const { after, afterMs } = archive;
   return { afterMs: wireLimit('archive.afterMs', after === undefined ? afterMs : msOf('archive.after', after), 1000) };
 }
 

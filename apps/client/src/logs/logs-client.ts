@@ -20,7 +20,7 @@ import type {
   NameOptions,
   NewLogSettings,
 } from '../public/logs.js';
-import { optionsCheck, requireOptions } from '../public/options.js';
+import { requireOptions } from '../public/options.js';
 import { requireSettings } from '../public/settings.js';
 import type { Token, TokenSettings } from '../public/tokens.js';
 import { compactLogs } from './compaction-runs.js';
@@ -30,7 +30,6 @@ import {
   compactionStatusOf,
   described,
   describedPartitioned,
-  forceOf,
   named,
   requireCreated,
   returnedSettings,
@@ -51,9 +50,6 @@ interface Found {
   readonly revision: bigint | undefined;
 }
 
-const requireNewLogSettings = optionsCheck<NewLogSettings>('contentType', 'ttl', 'partitions');
-const requireTokenSettings = optionsCheck<TokenSettings>('ttl', 'groups', 'adminGroups');
-
 /** A deleted log that forks read keeps its name, so it is listed with the existing logs. */
 const withForkSources = { deleted: false, forkSources: true };
 
@@ -70,10 +66,8 @@ export class LogsClient implements Logs {
   }
 
   async create(name: string, settings: NewLogSettings = {}): Promise<LogDescription> {
-    requireNewLogSettings(settings);
-    this.#scope.components.unknownOptions?.check('logs.create', settings);
+    requireOptions('logs.create', settings);
     const { ifMissing = false } = settings;
-    if (typeof ifMissing !== 'boolean') throw invalid(`ifMissing: expected true or false, got ${inspect(ifMissing)}`);
     try {
       return await this.#create(name, settings);
     } catch (refusal) {
@@ -90,7 +84,7 @@ export class LogsClient implements Logs {
     if (partitions !== undefined) return await this.#createPartitioned(name, partitions, settings);
     if (hash !== undefined) throw invalid('hash: expected it only together with `partitions`');
     const ttlMs = ttl === undefined ? undefined : BigInt(msOf('ttl', ttl));
-    const request = { log: named(name), ...wireSettings(settings), contentType, ttlMs, force: forceOf(settings) };
+    const request = { log: named(name), ...wireSettings(settings), contentType, ttlMs, force: settings.force };
     const { log } = await this.#call((client, how) => client.createLog(request, how));
     if (log?.contentType === undefined && (contentType !== undefined || ttl !== undefined)) {
       throw settingsIgnored(name, 'type and time to live');
@@ -107,13 +101,12 @@ export class LogsClient implements Logs {
   }
 
   async adopt(name: string, options: AdoptOptions): Promise<LogDescription> {
-    this.#scope.components.unknownOptions?.check('logs.adopt', options);
+    requireOptions('logs.adopt', options);
     return describedPartitioned(await adoptPartitions(this.#scope, name, options));
   }
 
   async *list(options: ListOptions = {}): AsyncGenerator<LogDescription, void, undefined> {
-    requireOptions(options);
-    this.#scope.components.unknownOptions?.check('logs.list', options);
+    requireOptions('logs.list', options);
     const { prefix = '', deleted = false, forkSources, partitioned = false, sizes } = options;
     // For each page with sizes, the server may have to ask the other nodes.
     const limit = sizes ? sizedPageLogs : 0;
@@ -139,7 +132,7 @@ export class LogsClient implements Logs {
   async change(name: string, settings: Parameters<Logs['change']>[1]): Promise<LogDescription> {
     const requestOf = (wanted: LogChange): logsV1.ChangeLogRequest => {
       requireSettings(wanted, "{ retention: { maxAge: '30d' } }");
-      this.#scope.components.unknownOptions?.check('logs.change', wanted);
+      requireOptions('logs.change', wanted);
       requireGrowth(wanted);
       const { compact } = wanted;
       const enablesCompaction = typeof compact === 'boolean' ? compact : compact?.enable;
@@ -169,7 +162,7 @@ export class LogsClient implements Logs {
   }
 
   async trim(name: string, options: { readonly before: number }): Promise<number> {
-    this.#scope.components.unknownOptions?.check('logs.trim', options);
+    requireOptions('logs.trim', options);
     const before = options?.before;
     if (!(Number.isSafeInteger(before) && before >= 0)) {
       throw invalid(`before: expected a whole number from 0 to 2^53 − 1, got ${String(before)}`);
@@ -191,13 +184,12 @@ export class LogsClient implements Logs {
   }
 
   async compact(name: string, options: CompactOptions = {}): Promise<readonly CompactedLog[]> {
-    requireOptions(options);
-    this.#scope.components.unknownOptions?.check('logs.compact', options);
+    requireOptions('logs.compact', options);
     return await compactLogs(options, { scope: this.#scope, describe: () => this.describe(name) });
   }
 
   async delete(name: string, options?: unknown): Promise<DeletedLog> {
-    this.#scope.components.unknownOptions?.check('logs.delete', options);
+    requireOptions('logs.delete', options);
     const remove: Call<DeletedLog, Found> = async (client, how, { kind, log: { forks }, revision }) => ({
       ...(await kind.delete(client, { log: name, unchangedSince: revision }, how)),
       ...(forks && { forks }),
@@ -206,23 +198,19 @@ export class LogsClient implements Logs {
   }
 
   async undelete(name: string, options: NameOptions & { readonly as?: string } = {}): Promise<LogDescription> {
-    requireOptions(options);
-    this.#scope.components.unknownOptions?.check('logs.undelete', options);
+    requireOptions('logs.undelete', options);
     const { as } = options;
-    const request = { log: named(name), newName: as === undefined ? '' : named(as), force: forceOf(options) };
+    const request = { log: named(name), newName: as === undefined ? '' : named(as), force: options.force };
     const undelete: Call<LogDescription, LogKind> = (client, how, kind) => kind.undelete(client, request, how);
     return await this.#call(undelete, { isRepeatable: false, readCondition: (how) => this.#lastDeleted(name, how) });
   }
 
   async purge(name: string, options: { readonly id?: string } = {}): Promise<readonly string[]> {
-    requireOptions(options);
+    requireOptions('logs.purge', options);
     const log = named(name);
-    const { id, ...others } = options;
-    // A misspelled option would erase all logs with the name.
-    if ((id !== undefined && typeof id !== 'string') || (id === undefined && Object.keys(others).length > 0)) {
-      throw invalid(`options: expected { id } with the id of a deleted log, got ${inspect(options)}`);
-    }
-    this.#scope.components.unknownOptions?.check('logs.purge', options);
+    const { id } = options;
+    if (id !== undefined && typeof id !== 'string')
+      throw invalid(`id: expected that of a deleted log, got ${inspect(id)}`);
     const purged: string[] = [];
     const partitionedIds = await this.#deletedIds(log, { partitioned: true });
     // A log that forks read comes first: it joins the others when its last fork is deleted.
@@ -240,8 +228,7 @@ export class LogsClient implements Logs {
 
   async createToken(settings: TokenSettings): Promise<Token> {
     requireSettings(settings, "{ logs: 'chat/*', allow: 'consume' }");
-    requireTokenSettings(settings);
-    this.#scope.components.unknownOptions?.check('logs.createToken', settings);
+    requireOptions('logs.createToken', settings);
     const { logs, allow, groups = [], adminGroups = [], ttl = '1h' } = settings;
     const request = {
       logs: [logs].flat(),

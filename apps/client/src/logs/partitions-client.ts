@@ -15,9 +15,8 @@ import { isOfEarlierRelease } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
 import type { AdoptOptions, NewLogSettings, PartitionedLogSettings } from '../public/logs.js';
-import { optionsCheck } from '../public/options.js';
 import { requireSettings } from '../public/settings.js';
-import { forceOf, named, requireCreated, wireSettings } from './log-messages.js';
+import { named, requireCreated, wireSettings } from './log-messages.js';
 
 /** A partitioned log that has all of its partitions. */
 export interface OpenPartitions extends PartitionLayout {
@@ -25,8 +24,6 @@ export interface OpenPartitions extends PartitionLayout {
   readonly partitioned?: logsV1.PartitionedLogDescription | undefined;
   readonly logs: readonly logsV1.LogDescription[];
 }
-
-const requirePartitionedSettings = optionsCheck<PartitionedLogSettings>('hash', 'contentType');
 
 /**
  * Succeeds if the log exists with these settings. Partitions that were created before the end of an
@@ -42,7 +39,7 @@ export async function createPartitioned(
   requirePartitioning(partitions, settings);
   const { hash, contentType, ttl } = settings;
   if (ttl !== undefined) throw invalid('ttl: expected none, because partitions would expire one by one. Use retention');
-  const request = { name: named(name), partitions, ...wireSettings(settings), force: forceOf(settings) };
+  const request = { name: named(name), partitions, ...wireSettings(settings), force: settings.force };
   const isBasic =
     hash !== 'murmur2' && contentType === undefined && (request.compaction ?? request.archive?.afterMs) === undefined;
   const { logs } = scope;
@@ -128,7 +125,6 @@ export function requirePartitioning(partitions: number, settings: PartitionedLog
   if (!(Number.isSafeInteger(partitions) && partitions >= 1 && partitions <= partitionsMax)) {
     throw invalid(`partitions: expected a whole number from 1 to ${partitionsMax}, got ${inspect(partitions)}`);
   }
-  requirePartitionedSettings(settings);
   if (settings.hash === undefined || isPartitionHash(settings.hash)) return;
   throw invalid(`hash: expected 'crc32' or 'murmur2', got ${inspect(settings.hash)}`);
 }

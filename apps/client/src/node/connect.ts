@@ -16,19 +16,14 @@ import { LogHandle } from '../handles/log-handle.js';
 import { bytes, type Codec, requireCodec } from '../public/codec.js';
 import type { Commitlog } from '../public/commitlog.js';
 import { durationSetting } from '../public/duration.js';
-import { optionsCheck, requireWithin } from '../public/options.js';
+import { requireOptions, requireWithin } from '../public/options.js';
 import { type ConnectSettings, requireSettings, serversOf, type TlsSettings } from '../public/settings.js';
-import { UnknownOptions } from '../public/unknown-options.js';
 import { callerClock } from './clock.js';
 import { ConsumerObservation } from './consumer-observation.js';
 import { observeAppends, observeCluster, observeReads } from './observation.js';
 import { observeCalls, tracedRecord } from './trace-context.js';
+import { reportUnlessSeen } from './unseen-failures.js';
 import { WeakValues } from './weak-values.js';
-
-const requireConnectSettings = optionsCheck<Pick<ConnectSettings, 'log'>>('log');
-const unknownOptions = new UnknownOptions((message) =>
-  process.emitWarning(message, { type: 'CommitlogWarning', code: 'INVALID_ARGUMENT' }),
-);
 
 /**
  * Connects to a cluster.
@@ -45,8 +40,7 @@ const unknownOptions = new UnknownOptions((message) =>
  */
 export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Promise<Commitlog<T>> {
   requireSettings(settings, "{ servers: 'n1.example:7654', tls }");
-  requireConnectSettings(settings);
-  unknownOptions.check('connect', settings);
+  requireOptions('connect', settings);
   const { log = 'default', pendingBytesMax = 16 * mebibyte, lazy = false } = settings;
   const { compression = 'none', traceHeaders = false, zone } = settings;
   const servers = serversOf(settings.servers);
@@ -58,8 +52,6 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
     const message = `compression: expected "none" or "lz4", got ${JSON.stringify(compression)}`;
     throw new CommitlogError('INVALID_ARGUMENT', message);
   }
-  if (typeof traceHeaders !== 'boolean')
-    throw invalid(`traceHeaders: expected true or false, got a value of the type ${typeof traceHeaders}`);
   if (zone !== undefined && !(typeof zone === 'string' && /^[A-Za-z0-9._-]{1,64}$/.test(zone)))
     throw invalid(`zone: expected 1 to 64 letters, digits, ".", "_" or "-", got ${inspect(zone)}`);
   // Without a codec, `T` is bytes.
@@ -89,9 +81,8 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
       consumerObserver: (group) => new ConsumerObservation(group, traceHeaders),
       readObserver: observeReads,
       ...(traceHeaders && { withTrace: tracedRecord }),
-      unknownOptions,
       warn,
-      warnAlways,
+      reportUnlessSeen,
       onCluster: observeCluster,
       onClosed: close,
     },
@@ -116,11 +107,7 @@ const warningsMax = 100;
 function warn(problem: CommitlogError): void {
   if (warned.has(problem.message) || warned.size === warningsMax) return;
   warned.add(problem.message);
-  warnAlways(problem);
-}
-
-function warnAlways({ code, message }: CommitlogError): void {
-  process.emitWarning(message, { type: 'CommitlogWarning', code });
+  process.emitWarning(problem.message, { type: 'CommitlogWarning', code: problem.code });
 }
 
 async function credentialsOf({ tls, insecure = false }: Pick<ConnectSettings, 'tls' | 'insecure'>) {

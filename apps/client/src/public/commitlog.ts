@@ -58,8 +58,7 @@ export type DeleteOptions = Omit<AppendOptions, 'key'>;
 
 /**
  * A log of a cluster, with values of type `T`. Every call settles within `deadline` and fails
- * only with a {@link CommitlogError}. Rejections that the program does not handle do not end the
- * process.
+ * only with a {@link CommitlogError}.
  */
 export interface Commitlog<T = Uint8Array> {
   /** The log's name. */
@@ -81,7 +80,6 @@ export interface Commitlog<T = Uint8Array> {
    * log exactly once, even if it was sent again.
    *
    * Appends keep their order. Those that wait are sent together. Each succeeds or fails by itself.
-   * Do not change the bytes of the value, the key or a header until the promise settles.
    *
    * @throws CommitlogError (rejected) with an `outcome`: see {@link AppendOutcome}
    */

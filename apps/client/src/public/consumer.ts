@@ -183,7 +183,8 @@ export interface ConsumerCallbacks {
    * The failure of a `run()` that is not awaited comes here, too, and a retryable `LOG_NOT_FOUND`
    * if no permitted log matches `logs`. Errors of handlers go to `retry` and `deadLetter`.
    *
-   * Default: a process warning, except for calls that succeed again within 5 s.
+   * Default: an unhandled rejection for `run()`, and otherwise a process warning, except for calls
+   * that succeed again within 5 s.
    */
   readonly error?: (error: CommitlogError) => void;
 }

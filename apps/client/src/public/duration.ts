@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import { isWithoutUnit, parseQuantity, timeUnits } from '@commitlog/runtime';
 import { invalid } from '../failures.js';
-import { requireWithin } from './options.js';
+import { requireAtMostOne, requireWithin } from './options.js';
 
 type Amount = `${number}${'ms' | 's' | 'm' | 'min' | 'h' | 'd' | 'w'}`;
 type AmountInWords = `${number} ${'second' | 'minute' | 'hour' | 'day' | 'week'}${'' | 's'}`;
@@ -33,9 +33,7 @@ export function msWithin(name: string, text: string, minMs: number, maxMs: numbe
 }
 
 /**
- * Reads a setting that has two forms, such as `delay: '1s'` and `delayMs: 1000`. Programs for
- * releases without the first form may have a field of their own with its name. So the second form
- * wins, and a value that is not text only causes the warning of `UnknownOptions`.
+ * Reads a setting that has two forms, such as `delay: '1s'` and `delayMs: 1000`.
  *
  * @returns the duration in ms, or `undefined` if it is not set
  * @throws CommitlogError `INVALID_ARGUMENT`
@@ -48,7 +46,8 @@ export function durationSetting<Settings extends object>(
 ): number | undefined {
   const text = settings[name];
   const ms = (settings as Record<string, unknown>)[`${name}Ms`];
-  if (ms === undefined) return typeof text === 'string' ? msWithin(name, text, minMs, maxMs) : undefined;
+  requireAtMostOne(settings, name, `${name}Ms`);
+  if (ms === undefined) return text === undefined ? undefined : msWithin(name, text as string, minMs, maxMs);
   if (typeof ms === 'string' && !isWithoutUnit(ms)) {
     throw invalid(`${name}Ms: expected a whole number, got ${inspect(ms)}: use \`${name}\` for a duration with a unit`);
   }

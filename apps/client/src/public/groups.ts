@@ -156,7 +156,7 @@ export interface ResetOptions {
   readonly to: ConsumeFrom;
   /**
    * Names of logs, and patterns such as `orders/*`. A log that is named in full gets a cursor if it
-   * has none, which also creates the group. Default: all logs of the group.
+   * has none, which also creates the group. At least one. Default: all logs of the group.
    */
   readonly logs?: readonly string[];
   /** Change nothing, and return what would change. */

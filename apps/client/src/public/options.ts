@@ -1,41 +1,63 @@
 import { inspect } from 'node:util';
+import { nameAdvice } from '@commitlog/runtime';
+import type { CommitlogError } from '../errors.js';
 import { invalid, invalidCall } from '../failures.js';
-
-/** Warns of the options that a call ignores, and throws if one of them is a condition. */
-export interface OptionWarnings {
-  check(call: string, options: unknown): void;
-}
+import { type Call, type OptionKind, type OptionTable, optionTables } from './option-table.js';
 
 /**
- * Creates the check for the options of a call. The check refuses `null`, and a key that differs
- * from one of `names` only by case, `_` or `-`. It accepts all other unknown keys.
+ * Refuses the options that a call would ignore: unknown names, and values of the wrong type. It
+ * runs for every append, so it allocates nothing for valid options.
  *
- * @param names options that must not be ignored, because the call would lose data or skip a guard
- * @returns a function that throws CommitlogError `INVALID_ARGUMENT`
+ * @throws CommitlogError `INVALID_ARGUMENT`
  */
-export function optionsCheck<Options>(...names: (keyof Options & string)[]): (options: Options | undefined) => void {
-  const known = new Set<string>(names);
-  const byPlainName = new Map(names.map((name) => [plainName(name), name]));
-  return (options) => {
-    if (options === null) throw invalidCall('options: expected an object or undefined, got null');
-    if (typeof options !== 'object') return;
-    for (const key in options) {
-      if (known.has(key) || options[key] === undefined) continue;
-      const meant = byPlainName.get(plainName(key));
-      // Parsers of command lines return both `dry-run` and `dryRun`. The option takes effect then.
-      if (meant === undefined || options[meant] !== undefined) continue;
-      throw invalidCall(`unknown option "${key}": did you mean "${meant}"?`);
-    }
-  };
+export function requireOptions(call: Call, options: unknown): void {
+  if (options === undefined) return;
+  if (!isPlain(options)) throw invalidCall(`${call}: expected an object with options, got ${shown(options)}`);
+  requireKnown(call, optionTables[call], options);
 }
 
-/** The check for calls whose options are safe to ignore. It refuses only `null`. */
-export const requireOptions: (options: object | undefined) => void = optionsCheck();
+/** @param path the call, and the option that has these */
+function requireKnown(path: string, table: OptionTable, options: object): void {
+  for (const name in options) {
+    const value = (options as Record<string, unknown>)[name];
+    if (value === undefined) continue;
+    if (!Object.hasOwn(table, name)) throw unknownOption(path, table, name);
+    const kind = table[name]!;
+    if (kind === 'value') continue;
+    if (typeof kind !== 'object') requireKind(name, kind, value);
+    else if (isPlain(value)) requireKnown(`${path}: ${name}`, kind, value);
+  }
+}
 
-/** @throws CommitlogError `INVALID_ARGUMENT` */
-export function requireSignal(signal: unknown): void {
-  if (signal === undefined || signal instanceof AbortSignal) return;
-  throw invalidCall(`signal: expected an AbortSignal, got ${inspect(signal, { depth: 0 })}`);
+function requireKind(name: string, kind: Exclude<OptionKind, 'value' | OptionTable>, value: unknown): void {
+  const refuse = (expected: string): never => {
+    throw invalidCall(`${name}: expected ${expected}, got ${shown(value)}`);
+  };
+  if (kind === 'signal') {
+    if (!(value instanceof AbortSignal)) refuse('an AbortSignal');
+  } else if (kind === 'callback') {
+    if (typeof value !== 'function') refuse('a function');
+  } else if (typeof value !== 'boolean') refuse('true or false');
+}
+
+function unknownOption(path: string, table: OptionTable, name: string): CommitlogError {
+  const names = Object.keys(table).filter((each) => table[each] !== 'hidden');
+  const advice = adviceFor.get(name) ?? nameAdvice(name, names);
+  return invalidCall(`${path} has no option ${JSON.stringify(name.slice(0, 64))}: ${advice}`);
+}
+
+/** Where the nearest name would mislead. */
+const adviceFor: ReadonlyMap<string, string> = new Map([
+  ['value', "pass the value as the first argument, as in client.log('orders').append(value, { key })"],
+  ['expectedOffset', 'use `log.append`, `log.appendBatch` or `log.delete`, or put it into a part of a transaction'],
+  ['dryRun', 'only `groups.reset` has a dry run'],
+  ['offset', 'give a position, as in read({ from: { offset } }) or reset(group, { to: { offset } })'],
+  ['offsets', 'only a read of `client.partitioned(name)` takes an offset for each partition'],
+]);
+
+/** A list, a map, bytes or a date have their content elsewhere than in their properties. */
+export function isPlain<T>(value: T): value is T & object {
+  return Object.prototype.toString.call(value) === '[object Object]';
 }
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */
@@ -44,6 +66,12 @@ export function requireWithin(name: string, value: number, min: number, max: num
   throw invalid(`${name}: expected a whole number from ${min} to ${max}, got ${inspect(value)}`);
 }
 
-function plainName(key: string): string {
-  return key.replace(/[-_]/g, '').toLowerCase();
+/** @throws CommitlogError `INVALID_ARGUMENT` if more than one of these options is set */
+export function requireAtMostOne(options: object, ...names: string[]): void {
+  const given = names.filter((name) => Reflect.get(options, name) !== undefined);
+  if (given.length > 1) throw invalidCall(`expected either ${given.join(' or ')}, got both: remove one of them`);
+}
+
+function shown(value: unknown): string {
+  return inspect(value, { depth: 0, maxArrayLength: 5, maxStringLength: 40, breakLength: Number.POSITIVE_INFINITY });
 }

@@ -49,18 +49,15 @@ export interface Producer<T> {
   /**
    * Appends a record after all earlier ones. Resolves once a quorum has it on disk. You need not
    * await it: {@link flush}, {@link close} and `ready` report the first failure.
-   *
-   * Do not change the bytes of the value, the key or a header until the promise settles.
    */
   append(value: T, options?: RecordOptions): Promise<Appended>;
 
   /**
    * Appends a record like {@link append}, but without a promise, which takes less CPU and memory.
-   * The record is stored once a later {@link flush} or {@link close} has resolved. Do not change
-   * its bytes until then.
+   * The record is stored once a later {@link flush} or {@link close} has resolved.
    *
-   * If it fails, `write`, `ready`, `flush` and `close` throw the producer's first failure. The SDK
-   * also emits a process warning, in case the program calls none of them.
+   * If it fails, `write`, `ready`, `flush` and `close` throw the producer's first failure. If the
+   * program calls none of them, the SDK prints the failure, and the process ends with status 1.
    *
    * @returns whether there is room for more. If not, this record is accepted, but await
    * {@link ready} before the next

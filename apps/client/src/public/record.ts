@@ -137,6 +137,21 @@ export class LogRecord<T> implements Appended {
   }
 }
 
+const placeFields: ReadonlySet<string> = new Set([
+  'offset',
+  'partition',
+  'term',
+  'timeMs',
+  'log',
+  'mayBeOutdated',
+  'ack',
+]);
+
+/** Whether a field only says where a record was read, in a copy such as `{ ...record, value }`. */
+export function isPlaceField(copy: object, name: string): boolean {
+  return 'term' in copy && placeFields.has(name);
+}
+
 /** Records of one batch. The first and the last batch of a read may be incomplete. */
 export interface RecordBatch<T> extends BatchPlace {
   readonly records: readonly LogRecord<T>[];
@@ -194,16 +209,17 @@ export function copyOfRecord(record: RecordInput): RecordInput {
 
 /** Like {@link copyOfRecord}, but outside Node.js's buffer pool, for a record that may wait. */
 export function unpooledCopyOfRecord(record: RecordInput): RecordInput {
-  // Other values stay unchanged, so that the batch refuses them.
-  return copyWith(record, (bytes) => (bytes instanceof Uint8Array ? unpooledCopy(bytes) : bytes));
+  return copyWith(record, unpooledCopy);
 }
 
-function copyWith({ value, key, headers, ...rest }: RecordInput, copy: (bytes: Uint8Array) => Uint8Array): RecordInput {
+function copyWith({ value, key, headers, time }: RecordInput, copyOf: (bytes: Uint8Array) => Uint8Array): RecordInput {
+  // Other values stay unchanged, so that the batch refuses them.
+  const copy = <B>(bytes: B): B | Uint8Array => (bytes instanceof Uint8Array ? copyOf(bytes) : bytes);
   return {
-    ...rest,
     value: copy(value),
-    key: key && copy(key),
-    headers: headers?.map((header) => ({ ...header, ...(header.value && { value: copy(header.value) }) })),
+    key: copy(key),
+    headers: headers?.map((header) => ({ key: header.key, value: copy(header.value) })),
+    time,
   };
 }
 

@@ -5,7 +5,7 @@ import { Backoff, type Clock, type Random, sleep } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { aborted, closed, invalidCall, outdatedValues, thrownMessage } from '../failures.js';
 import type { Codec } from '../public/codec.js';
-import { type OptionWarnings, requireOptions, requireSignal } from '../public/options.js';
+import { requireOptions } from '../public/options.js';
 import { recordOf, tombstoneOf } from '../public/record.js';
 import type { Table, TableChange } from '../public/table.js';
 import { Changes } from '../waiting/changes.js';
@@ -28,7 +28,8 @@ export interface LogTableComponents {
   readonly clock: Clock;
   readonly random: Random;
   readonly warn?: ((problem: CommitlogError) => void) | undefined;
-  readonly unknownOptions?: OptionWarnings | undefined;
+  /** Makes the promise that the program gets for a write. Default: that of the write itself. */
+  readonly handOut?: (write: Promise<void>) => Promise<void>;
 }
 
 /** Room for waiting changes besides those of loading again, which can replace every row. */
@@ -116,7 +117,7 @@ export class LogTable<T> implements Table<T> {
   set(key: Uint8Array | string, value: T, options?: unknown): Promise<void> {
     const { codec, maxBytes } = this.#settings;
     return this.#write(key, (bytes, nowMs) => {
-      this.#with.unknownOptions?.check('table.set', options);
+      requireOptions('table.set', options);
       const record = recordOf(codec, value, { key: bytes }, nowMs);
       if (!(record.value instanceof Uint8Array)) {
         throw invalidCall(`value: expected bytes, or a codec such as json(), got ${inspect(value, { depth: 0 })}`);
@@ -131,15 +132,13 @@ export class LogTable<T> implements Table<T> {
 
   delete(key: Uint8Array | string, options?: unknown): Promise<void> {
     return this.#write(key, (bytes, nowMs) => {
-      this.#with.unknownOptions?.check('table.delete', options);
+      requireOptions('table.delete', options);
       return tombstoneOf({ key: bytes }, nowMs);
     });
   }
 
   changes(options: { readonly signal?: AbortSignal | undefined } = {}): AsyncIterableIterator<TableChange<T>> {
-    requireOptions(options);
-    this.#with.unknownOptions?.check('table.changes', options);
-    requireSignal(options.signal);
+    requireOptions('table.changes', options);
     if (this.#end !== undefined) throw this.#end;
     const feed: ChangeFeed<T> = new ChangeFeed(
       { bytesMax: 2 * this.#settings.maxBytes + spareChangeBytes, signal: options.signal },
@@ -255,9 +254,7 @@ export class LogTable<T> implements Table<T> {
         this.#untilRead(partition, await source.logs.logs[partition]!.append(tombstone));
       await Promise.all(others.map(deleteIn));
     })();
-    // As for an append, a failure that the program does not await does not end the process.
-    written.catch(() => {});
-    return written;
+    return this.#with.handOut?.(written) ?? written;
   }
 
   /** Waits until the table has read a record, or is closed. */

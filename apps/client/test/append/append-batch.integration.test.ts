@@ -111,10 +111,10 @@ test.each<[string, unknown, object, string]>([
   ['a value of another type', [{ value: 'a' }, { value: 5 }], {}, 'records[1]: cannot encode the value'],
   ['an invalid key', [{ value: 'a' }, { value: 'b', key: 5 }], {}, "records[1]: a record's key must be"],
   ['an invalid time', [{ value: 'a' }, { value: 'b', producerTimeMs: 0.5 }], {}, 'records[1]: record time'],
-  ['data next to the value', [{ sensor: 't1', value: '21' }], {}, 'got "sensor": put your data into value'],
-  ['a condition in a record', [{ value: 'a', expectedOffset: 5 }], {}, 'records[0]: expected only the fields'],
+  ['data next to the value', [{ sensor: 't1', value: '21' }], {}, 'a record has no field "sensor"'],
+  ['a condition in a record', [{ value: 'a', expectedOffset: 5 }], {}, 'records[0]: a record has no field'],
   ['a misspelled condition', [{ value: 'a' }], { expected_offset: 5 }, 'did you mean "expectedOffset"'],
-  ['a second list of records', [{ value: 'a' }], [{ value: 'b' }], 'options: expected { expectedOffset?'],
+  ['a second list of records', [{ value: 'a' }], [{ value: 'b' }], 'expected an object with options'],
   ['a key for the whole batch', [{ value: 'a' }], { key: 'k' }, 'belong to each record'],
 ])('refuses %s, and appends nothing', async (_name, records, options, message) => {
   await expect(client.appendBatch(records as never, options)).rejects.toMatchObject({
@@ -144,7 +144,7 @@ test('a producer refuses options, and continues after an empty list', async () =
   await expect(producer.appendBatch([])).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
   const untyped = producer.appendBatch.bind(producer) as (...args: unknown[]) => Promise<unknown>;
   await untyped(batchOf('b'), { signal: undefined });
-  await expect(untyped(batchOf('c'), { expectedOffset: 9 })).rejects.toThrow('has no options');
+  await expect(untyped(batchOf('c'), { expectedOffset: 9 })).rejects.toThrow('has no option');
   expect(await valuesOf(log)).toEqual(['a', 'b']);
 });
 

@@ -8,7 +8,13 @@ import { openSender, outcomeOf } from './scripted-transport.js';
 function given() {
   const { sender, transport, clock, opened } = openSender({ mode: 'stream' });
   const over: string[] = [];
-  const components = { sender, codec: text(), clock, onOver: () => void over.push('released') };
+  const components = {
+    sender,
+    codec: text(),
+    clock,
+    reportUnlessSeen: () => () => {},
+    onOver: () => void over.push('released'),
+  };
   return { producer: new LogProducer(undefined, components), sender, transport, clock, opened, over };
 }
 
@@ -87,7 +93,13 @@ test('is not ready while very many small records are open', async () => {
 
 test('stops when too many appends wait for space, so that its stream has no gap', async () => {
   const { sender, transport, clock, opened } = openSender({ mode: 'stream', pendingBytesMax: 1 });
-  const producer = new LogProducer(undefined, { sender, codec: text(), clock, onOver: () => {} });
+  const producer = new LogProducer(undefined, {
+    sender,
+    codec: text(),
+    clock,
+    reportUnlessSeen: () => () => {},
+    onOver: () => {},
+  });
   void producer.append('first');
   await clock.pass(0);
   opened();
@@ -133,8 +145,8 @@ test('reports the unknown outcome of a sent record, and not the later refusal by
   opened();
   sender.close('the log');
   void producer.append('late');
-  const closing = producer.close();
+  const closing = producer.close().catch((error: unknown) => error);
   await settled();
   await clock.pass(1000);
-  await expect(closing).rejects.toMatchObject({ code: 'DEADLINE_EXCEEDED', outcome: 'unknown' });
+  expect(await closing).toMatchObject({ code: 'DEADLINE_EXCEEDED', outcome: 'unknown' });
 });

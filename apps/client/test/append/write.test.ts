@@ -25,7 +25,10 @@ function given(kind: string) {
     sender,
     codec: text(),
     clock: client.clock,
-    onWriteFailed: ({ code }) => warnings.push(code),
+    reportUnlessSeen: ({ code }) => {
+      warnings.push(code);
+      return () => warnings.pop();
+    },
     onOver() {},
   });
   const answer = async (result: number | ApiError, log = first) => {
@@ -65,7 +68,7 @@ describe.each(['plain', 'partitioned'])('write of a %s producer', (kind) => {
     expect(await producer.flush()).toMatchObject({ offset: 2 });
   });
 
-  test('reports a failure in one warning, and in each later call', async () => {
+  test('reports a failure once, until a later call throws it', async () => {
     const { producer, warnings, answer } = given(kind);
     producer.write('0', a);
     void producer.append('1', a);
@@ -73,6 +76,7 @@ describe.each(['plain', 'partitioned'])('write of a %s producer', (kind) => {
     await answer(new ApiError('PERMISSION_DENIED', 'no grant'));
     expect(warnings).toEqual(['PERMISSION_DENIED']);
     expect(() => producer.write('3', a)).toThrow('no grant');
+    expect(warnings).toEqual([]);
     for (const call of [producer.ready, producer.flush(), producer.close()])
       await expect(call).rejects.toThrow('no grant');
   });

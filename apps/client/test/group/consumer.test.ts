@@ -263,9 +263,12 @@ test('stops with the failure if there is no dead-letter log', async () => {
   world.assign('orders');
   world.put('orders', 'a:0');
   const cause = new Error('no such customer');
-  const ended = world.consumer({ maxAttempts: 1, deadLetterLog: false }).run(() => Promise.reject(cause));
+  const ended = world
+    .consumer({ maxAttempts: 1, deadLetterLog: false })
+    .run(() => Promise.reject(cause))
+    .catch((error: unknown) => error);
   await world.pass(1000);
-  await expect(ended).rejects.toMatchObject({ code: 'HANDLER_FAILED', offset: 0, cause });
+  expect(await ended).toMatchObject({ code: 'HANDLER_FAILED', offset: 0, cause });
   expect(world.cursors.has('orders')).toBe(false);
 });
 
@@ -408,9 +411,12 @@ test('transform writes no result twice when its output was created again', async
 test('a refused member stops with the reason', async () => {
   const world = new ModelWorld();
   world.trouble = new CommitlogError('PERMISSION_DENIED', 'no grant to join "billing"');
-  const ended = world.consumer().run(() => {});
+  const ended = world
+    .consumer()
+    .run(() => {})
+    .catch((error: unknown) => error);
   await world.pass(0);
-  await expect(ended).rejects.toMatchObject({ code: 'PERMISSION_DENIED' });
+  expect(await ended).toMatchObject({ code: 'PERMISSION_DENIED' });
 });
 
 test.each([

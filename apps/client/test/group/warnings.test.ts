@@ -31,11 +31,8 @@ test('on.error gets the failure of a run() that is not awaited', async () => {
   expect([error.mock.calls, warnings]).toEqual([[[denied]], []]);
 });
 
-test.each([
-  ['is absent', {}],
-  ['rejects', { error: (error: Error) => Promise.reject(error) }],
-])('that failure is a process warning if on.error %s', async (_, on) => {
-  const { world, consumer, warnings } = open(on);
+test('that failure is a process warning if on.error rejects', async () => {
+  const { world, consumer, warnings } = open({ error: (error): unknown => Promise.reject(error) });
   world.trouble = denied;
   void consumer.run(() => {});
   await world.pass(5000);

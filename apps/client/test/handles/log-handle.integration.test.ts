@@ -192,24 +192,16 @@ test('a handle uses the codec that it is given', async () => {
   expect(() => client.log(name, { codec: 'json' as never })).toThrow(/codec/);
 });
 
-test("the client warns once if a call begins with a log's name", async () => {
+test("the client warns once if it deletes a key that has the form of a log's name", async () => {
   const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   onTestFinished(() => warned.mockRestore());
   const log = await newLog(undefined);
   await using named = await connect({ servers: cluster.addresses, insecure: true, log: log.name });
-  const record = { key: 'ada', value: 'tea' };
-  await Promise.all([client.append('tea', record), client.append('no name!', record), log.append('orders', record)]);
-  await Promise.all([client.append('orders', { key: 'ada' }), log.delete('orders'), named.delete('orders')]);
+  await Promise.all([client.delete('no name!'), log.delete('orders'), named.delete('orders')]);
   expect(warned).not.toHaveBeenCalled();
 
-  for (const name of ['orders', 'bills']) {
-    await client.append(name, record);
-    await client.read(name as never).close();
-    await client.delete(name);
-  }
-  expect(warned.mock.calls.map(([message]) => message)).toEqual(
-    ['append', 'read', 'delete'].map((call) => expect.stringContaining(`client.log('orders').${call}(`)),
-  );
+  for (const name of ['orders', 'bills']) await client.delete(name);
+  expect(warned.mock.calls).toEqual([[expect.stringContaining("client.log('orders').delete("), expect.anything()]]);
 });
 
 test('connect takes the name of a partitioned log, and close waits for its appends', async () => {

@@ -132,19 +132,20 @@ test('withCodec of a deleted log does not disturb the next log with its name', a
   expect(await current.append('1', { key: 'a' })).toMatchObject({ offset: 0 });
 });
 
-test('its writes and its table warn of an unknown option', async () => {
+test('its writes and its table refuse an unknown option', async () => {
   const log = await client.partitioned('delayed', 1);
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
   const options = { delay: 5, signal: undefined };
-  await log.append('1', { key: 'a', ...options });
-  await log.appendBatch([{ key: 'a', value: '2' }], options);
-  await log.delete('a', options);
-  await log.producer().append('3', { key: 'a', ...options });
   await using table = await client.table('delayed');
-  table.changes(options);
-  const calls = warn.mock.calls.map(([message]) => String(message).split(" has no option 'delay'")[0]);
-  expect(calls).toEqual(['append', 'appendBatch', 'delete', 'producer.append', 'table.changes']);
+  const calls = [
+    () => log.append('1', { key: 'a', ...options }),
+    () => log.appendBatch([{ key: 'a', value: '2' }], options),
+    () => log.delete('a', options),
+    () => log.producer().append('3', { key: 'a', ...options }),
+    () => log.read(options as never),
+    () => table.changes(options),
+  ];
+  for (const call of calls) await expect(Promise.try<unknown, []>(call)).rejects.toThrow('has no option "delay"');
+  expect(await all(log.read())).toEqual([]);
 });
 
 test('a read continues at offsets, and at a cursor', async () => {

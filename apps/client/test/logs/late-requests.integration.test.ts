@@ -185,7 +185,8 @@ test.each(['change', 'delete'] as const)('a repeated %s leaves a new log with th
     return await send();
   });
 
-  await expect(admin.logs[call](name, { retention: { maxAge: '1s' } })).rejects.toMatchObject({
+  const settings = call === 'change' ? ({ retention: { maxAge: '1s' } } as const) : {};
+  await expect(admin.logs[call](name, settings)).rejects.toMatchObject({
     code: 'LOG_NOT_FOUND',
   });
 

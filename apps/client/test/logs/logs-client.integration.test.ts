@@ -22,9 +22,9 @@ test.each<[string, unknown, string]>([
   ['a number of replicas', { replicas: 2 }, 'replicas: expected 1, 3 or 5, got 2'],
   ['an age without a unit', { retention: { maxAge: '30' } }, "expected a duration such as '30d'"],
   ['a retention', { retention: '30d' }, "retention: expected an object such as { maxAge: '30d' }, got '30d'"],
-  ['a limit', { retention: { age: '30d' } }, `retention: expected maxAge, maxAgeMs or maxBytes, got "age"`],
+  ['a limit', { retention: { age: '30d' } }, 'retention has no option "age"'],
   ['an archive', { archive: true }, "archive: expected false, or an object such as { after: '2d' }"],
-  ['an option of the archive', { archive: { age: '2d' } }, 'archive: expected after or afterMs, got "age"'],
+  ['an option of the archive', { archive: { age: '2d' } }, 'archive has no option "age"'],
   ['an age for the archive', { archive: { afterMs: 999 } }, 'archive.afterMs'],
   ['a size', { retention: { maxBytes: -1 } }, 'retention.maxBytes'],
 ])('refuses %s that is not possible', async (_what, settings, message) => {

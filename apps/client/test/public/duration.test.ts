@@ -4,17 +4,10 @@ import { senderSettingsOf } from '../../src/handles/call-options.js';
 import { bytes, connect, retryLater } from '../../src/index.js';
 import type { ConsumerOptions } from '../../src/public/consumer.js';
 import { type Duration, msOf } from '../../src/public/duration.js';
-import { UnknownOptions } from '../../src/public/unknown-options.js';
 import { verdictOf } from '../../src/public/verdicts.js';
 
 const checked = (settings: Partial<ConsumerOptions<Uint8Array>>) =>
   checkedSettings({ group: 'billing', logs: 'orders', ...settings }, bytes());
-
-function warningsOf(settings: object): string[] {
-  const warnings: string[] = [];
-  new UnknownOptions((message) => warnings.push(message)).check('consumer', settings);
-  return warnings;
-}
 
 it.each<Duration>(['7d', '1w', '7 days', '6d24h'])('reads %j as the command line does', (text) => {
   expect(msOf('maxAge', text)).toBe(604_800_000);
@@ -27,7 +20,6 @@ it('accepts a unit in each duration of a consumer', () => {
     ...{ slowHandlerMs: 60_000, handlerTimeoutMs: 1500, closeTimeoutMs: 0 },
     ...{ delayMs: 2_592_000_000, retryMs: { first: 1000, max: 3_600_000 } },
   });
-  expect(warningsOf(settings)).toEqual([]);
   expect(batchSettingsOf({ maxWait: '2s' }, checked({})).maxWaitMs).toBe(2000);
   expect(verdictOf(retryLater({ after: '5min' }))).toEqual({ afterMs: 300_000 });
 });
@@ -41,10 +33,9 @@ it('accepts a number under the former name of each duration', () => {
     retryMs: { first: 5, max: 6 },
   };
   expect(checked(settings)).toMatchObject(settings);
-  expect(warningsOf(settings)).toEqual([]);
   const [batches, producer] = [{ maxWaitMs: 7 }, { settleMs: 8 }];
   expect(batchSettingsOf(batches, checked({}))).toMatchObject(batches);
-  expect(senderSettingsOf(producer, { components: {} } as never)).toMatchObject(producer);
+  expect(senderSettingsOf(producer)).toMatchObject(producer);
 });
 
 it.each<[NonNullable<ConsumerOptions<unknown>['retry']>, number, number]>([
@@ -54,16 +45,20 @@ it.each<[NonNullable<ConsumerOptions<unknown>['retry']>, number, number]>([
   [{ max: '20ms' }, 20, 20],
 ])('completes retry: %j with defaults that keep first at most max', (retry, first, max) => {
   expect(checked({ retry }).retryMs).toEqual({ first, max });
-  expect(warningsOf({ retry })).toEqual([]);
 });
 
 it('reads the durations of a producer and a client', async () => {
-  expect(senderSettingsOf({ settle: '2s' }, { components: {} } as never).settleMs).toBe(2000);
+  expect(senderSettingsOf({ settle: '2s' }).settleMs).toBe(2000);
   await expect(connect({ servers: '127.0.0.1:1', deadline: '0s' })).rejects.toThrow('deadline: expected a duration');
 });
 
 it.each([
   [{ delay: '30' }, "delay: expected a duration such as '30d' or '12h', got '30'"],
+  [{ delay: 86_400_000 }, "delay: expected a duration such as '30d' or '12h', got 86400000"],
+  [{ delay: '1s', delayMs: 0 }, 'expected either delay or delayMs'],
+  [{ retry: { retries: 5 } }, 'retry has no option "retries"'],
+  [{ retry: null }, 'retry: expected a value such as'],
+  [{ retry: { first: 100 } }, 'retry.first: expected a duration'],
   [{ delayMs: '1d' }, 'use `delay`'],
   [{ handlerTimeout: '30d' }, 'handlerTimeout: expected a duration from 1 to 2147483647 ms'],
   [{ retry: { first: '2s', max: '1s' } }, 'retry.max: expected a duration from 2000'],
@@ -71,11 +66,3 @@ it.each([
 ])('refuses %j', (settings, message) => {
   expect(() => checked(settings as never)).toThrow(message);
 });
-
-it.each([{ delay: 5000 }, { delay: 'long', delayMs: 0 }, { retry: { retries: 5 } }, { retry: null }])(
-  'only warns of %j, as earlier releases do',
-  (settings) => {
-    expect(checked(settings as never)).toMatchObject({ delayMs: 0, retryMs: { first: 100, max: 10_000 } });
-    expect(warningsOf(settings)).toEqual([expect.stringMatching(/^consumer ignores (delay|retry)/)]);
-  },
-);

@@ -1,5 +1,5 @@
 import { freePorts } from '@commitlog/runtime/node';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { type Commitlog, connect, text } from '../../src/index.js';
 
 const [port] = await freePorts(1);
@@ -15,6 +15,12 @@ const calls = {
   transaction: (log, options) => log.transaction([{ log: 'a', records: [{ value }] }], options),
   producer: (log, options) => log.producer(options),
   'producer.append': (log, options) => log.producer().append(value, options),
+  'producer.appendBatch': (log, options) => log.producer().appendBatch(...([[{ value }], options] as never as [[]])),
+  log: (log, options) => log.log('a', options),
+  table: (log, options) => log.table('a', options),
+  lookup: (log, options) => log.lookup('a', 'key', options),
+  run: (log, options) => log.consumer({ group: 'a', logs: 'a' }).run(...([() => {}, options] as never as [() => void])),
+  'groups.replay': (log, options) => first(log.groups.replay('a', options)),
   read: (log, options) => log.read(options),
   get: (log, options) => log.get(0, options),
   consumer: (log, options) => log.consumer({ group: 'a', logs: 'a', ...(options as object) }),
@@ -52,6 +58,9 @@ async function call(name: Call, options: unknown): Promise<unknown> {
 test.each<[Call, object, string]>([
   ['groups.reset', { dryrun: true }, 'dryRun'],
   ['groups.reset', { 'dry-run': true }, 'dryRun'],
+  ['groups.reset', { log: 'a' }, 'logs'],
+  ['append', { partitionKey: 'a' }, 'key'],
+  ['consumer', { concurrency: { by: 'key', runing: 5 } }, 'running'],
   ['groups.reset', { Logs: ['a'] }, 'logs'],
   ['append', { expected_offset: 0 }, 'expectedOffset'],
   ['append', { Key: 'a' }, 'key'],
@@ -66,7 +75,6 @@ test.each<[Call, object, string]>([
   ['logs.create', { content_type: 'application/json' }, 'contentType'],
   ['logs.create', { retention: { maxAge: '1d', max_bytes: 1 } }, 'maxBytes'],
   ['logs.change', { retention: { maxage: '30d' } }, 'maxAge'],
-  ['logs.change', { partitions: 4, dryrun: true }, 'dryRun'],
   ['logs.createToken', { TTL: '1s' }, 'ttl'],
 ])('%s refuses %j', async (name, options, meant) => {
   const message = expect.stringContaining(`did you mean "${meant}"?`);
@@ -74,12 +82,11 @@ test.each<[Call, object, string]>([
 });
 
 test.each<[Call, object]>([
-  ['append', { comment: 'a' }],
-  ['append', { log: 'in', logId: 'a', attempt: 1 }],
-  ['append', { key: 'a', value, log_id: 7 }],
-  ['logs.trim', { dryRun: false }],
-  ['groups.reset', { comment: 'a' }],
-  ['groups.reset', { dryRun: true, 'dry-run': true }],
+  ['append', { key: 'a', value }],
+  ['append', { key: 'a', value: 'another', offset: 0, term: 1, timeMs: 0 }],
+  ['producer.append', { key: 'a', offset: 0, term: 1, timeMs: 0 }],
+  ['delete', { key: 'a' }],
+  ['delete', { key: 'a', value, offset: 0, term: 1, timeMs: 0 }],
   ['groups.reset', { dryrun: undefined }],
 ])('%s accepts %o', async (name, options) => {
   const code = expect.stringMatching(/^(DEADLINE_EXCEEDED|UNAVAILABLE)$/);
@@ -126,46 +133,39 @@ test.each<Call>([
   await expect(call(name, null)).rejects.toMatchObject({ code: 'INVALID_ARGUMENT', message });
 });
 
-async function warningsOf(name: Call, options: object): Promise<unknown[]> {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  await Promise.allSettled([call(name, options), call(name, options)]);
-  return warn.mock.calls.map(([message]) => message);
-}
-
-test.each(Object.keys(calls) as Call[])('%s warns once of an unknown option', async (name) => {
-  expect(await warningsOf(name, { colour: 'red', size: undefined })).toEqual([
-    expect.stringContaining(`${name} has no option 'colour'`),
-  ]);
+test.each(Object.keys(calls) as Call[])('%s refuses an unknown option', async (name) => {
+  const message = expect.stringContaining(`${name} has no option "colour"`);
+  await expect(call(name, { size: undefined, colour: 'red' })).rejects.toMatchObject({
+    code: 'INVALID_ARGUMENT',
+    message,
+  });
 });
 
-test('warns of an unknown limit of retention', async () => {
-  expect(await warningsOf('logs.create', { retention: { maxAge: '1d', size: 1 } })).toEqual([
-    "retention has no option 'size': expected one of maxAge, maxAgeMs, maxBytes",
-  ]);
-});
-
-test.each<[Call, object, string]>([
-  ['consumer', { on: { failed() {} } }, "on has no option 'failed'"],
-  ['consumer', { retryMs: { first: 1, max: 2, factor: 3 } }, "retryMs has no option 'factor'"],
-  ['consumer', { concurrency: { by: 'key', runing: 5 } }, "concurrency has no option 'runing'"],
-  ['connect', { tls: { passphrase: 'a' } }, "tls has no option 'passphrase'"],
-])('%s warns of the nested option in %o', async (name, options, warning) => {
-  expect(await warningsOf(name, options)).toEqual([expect.stringContaining(warning)]);
-});
-
-test.each<Call>(['append', 'producer.append', 'delete'])('%s takes a record as its options', async (name) => {
-  expect(await warningsOf(name, { key: 'a', value })).toEqual([]);
-  expect(await warningsOf(name, { key: 'a', offset: 0, term: 1, timeMs: 0 })).toEqual([]);
-});
-
-test('warns for each producer whose writes fail, also with the same message', async () => {
-  using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  await using log = await connect(unconnected);
-  for (const producer of [log.producer(), log.producer()]) {
-    producer.write(value);
-    expect(() => producer.write(value, { producerTimeMs: 0.5 })).toThrow('time');
-    await expect(producer.close()).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
-  }
-  expect(warn.mock.calls.filter(([message]) => `${message}`.includes('records of `write`'))).toHaveLength(2);
+test.each<[Call, unknown, string]>([
+  ['logs.create', { retention: { maxAge: '1d', size: 1 } }, 'retention has no option "size"'],
+  ['logs.create', { retention: { maxAge: '30d', maxAgeMs: 1 } }, 'expected either maxAge or maxAgeMs'],
+  ['logs.change', { retention: [] }, 'retention: expected an object'],
+  ['consumer', { on: { failed() {} } }, 'on has no option "failed"'],
+  ['consumer', { on: { error: 'log' } }, 'error: expected a function'],
+  ['consumer', { on() {} }, 'on: expected an object'],
+  ['consumer', { from: { offset: 1, time: 1 } }, 'expected either offset or time'],
+  ['connect', { tls: { passphrase: 'a' } }, 'tls has no option "passphrase"'],
+  ['connect', { insecure: 'false' }, 'insecure: expected true or false'],
+  ['connect', { deadlineMs: undefined, deadline: 5000 }, 'deadline: expected a duration'],
+  ['groups.reset', { dryRun: 'true' }, 'dryRun: expected true or false'],
+  ['groups.reset', { logs: [] }, 'logs: expected at least one name'],
+  ['groups.replay', { logs: [] }, 'logs: expected at least one name'],
+  ['read', { offset: 5 }, 'read({ from: { offset } })'],
+  ['read', { offsets: [5] }, 'client.partitioned(name)'],
+  ['read', { onSkipped() {} }, 'only together with `cursor`'],
+  ['read', 'orders', "expected an object with options, got 'orders'"],
+  ['append', { key: 'a', value: 'coffee' }, "client.log('orders').append(value, { key })"],
+  ['append', { key: 'a', term: 1, partitionKey: 'b' }, 'no option "partitionKey"'],
+  ['append', Buffer.from('coffee'), 'expected an object with options'],
+  ['append', new Map([['key', 'a']]), 'expected an object with options'],
+  ['append', () => {}, 'expected an object with options'],
+  ['delete', { key: 'another' }, 'delete has no option "key"'],
+])('%s refuses %o, which it would ignore', async (name, options, text) => {
+  const message = expect.stringContaining(text);
+  await expect(call(name, options)).rejects.toMatchObject({ code: 'INVALID_ARGUMENT', message });
 });

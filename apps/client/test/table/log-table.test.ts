@@ -169,7 +169,7 @@ test('has the newest value of each key, and reports each change in order', async
     false,
   ]);
   const abort = new AbortController();
-  const [seen, aborted] = [watch(table), watch(table, abort)];
+  const [seen, aborted] = [watch(table), watch(table, { signal: abort.signal })];
   abort.abort();
   log.put('a=3', 'a=3', 'c=1', 'a', 'never');
   await world.pass(0);

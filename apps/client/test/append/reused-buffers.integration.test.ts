@@ -1,0 +1,50 @@
+import { createTestCluster, type TestCluster } from '@commitlog/agent';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { type Commitlog, connect, type RecordOptions } from '../../src/index.js';
+
+let cluster: TestCluster;
+
+beforeAll(async () => {
+  cluster = await createTestCluster({ nodes: 1 });
+});
+afterAll(() => cluster.stop());
+
+type Next = () => RecordOptions & { readonly value: Buffer };
+/** Together they exceed `pendingBytesMax`, so most wait for space. */
+const count = 60;
+const times = <R>(call: () => R): R[] => Array.from({ length: count }, call);
+
+const ways: Record<string, (log: Commitlog, next: Next) => Promise<unknown>> = {
+  append: (log, next) => Promise.all(times(() => [next()].map((record) => log.append(record.value, record))).flat()),
+  appendBatch: (log, next) => Promise.all(times(() => log.appendBatch([next()]))),
+  transaction: (log, next) => Promise.all(times(() => log.transaction([{ log: log.name, records: [next()] }]))),
+  write(log, next) {
+    const producer = log.producer();
+    times(() => [next()].map((record) => producer.write(record.value, record)));
+    return producer.close();
+  },
+};
+
+describe.each([undefined, 2])('with %s partitions', (partitions) => {
+  test.each(Object.keys(ways))('a record of %s has the bytes that it had at the call', async (way) => {
+    const settings = { servers: cluster.addresses, insecure: true, deadline: '2min' } as const;
+    await using client = await connect({ ...settings, pendingBytesMax: 2 * 1024 * 1024 });
+    const log = client.log(`${way}-${partitions}`);
+    await client.logs.create(log.name, partitions === undefined ? {} : { partitions });
+    const [value, key, header] = [Buffer.alloc(200_000), Buffer.alloc(1), Buffer.alloc(1)];
+    let number = 0;
+    await ways[way]!(log, () => {
+      for (const bytes of [value, key, header]) bytes[0] = number;
+      number += 1;
+      return { value, key, headers: { header } };
+    });
+    const stored = await Array.fromAsync(log.read(), (each) => [
+      each.value[0]!,
+      each.key![0],
+      each.header('header')![0],
+    ]);
+    expect(stored.toSorted(([one], [other]) => one! - other!)).toEqual(
+      Array.from({ length: count }, (_, at) => [at, at, at]),
+    );
+  });
+});
