@@ -113,7 +113,7 @@ export const protocolNumbers = {
   transactions: 17,
   /** @internal Dead-letter logs that are restored together with their source. */
   restoredLetters: 18,
-  /** Partitioned logs that record whether all keys are in the partitions that their hash selects. */
+  /** Partitioned logs that record whether all keys are where their hash puts them. */
   keyPlacement: 19,
 } as const;
 
