@@ -1,3 +1,4 @@
+import type { LaneKind } from '@commitlog/api/client';
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import { type GroupComponents, GroupConsumer } from '../src/group/group-consumer.js';
@@ -11,8 +12,9 @@ import type { LogRecord } from '../src/public/record.js';
 import { giveUp, retryLater } from '../src/public/verdicts.js';
 import { ClientWorld, type ClientWorldComponents } from './client-world.js';
 import type { History } from './history.js';
+import { promisedOrderOf } from './lanes/promised-order.js';
 import type { RunningJob } from './lanes/running-jobs.js';
-import { leastMsOf, type Outcome, outcomeOf } from './lanes/workload.js';
+import { behaviourOf, leastMsOf, type Outcome, outcomeOf } from './lanes/workload.js';
 import { type LogModel, letterTerm, placeOf } from './log-model.js';
 import { outputName, resultsOf } from './output.js';
 import type { Plan } from './plan.js';
@@ -35,6 +37,7 @@ export class Application {
   /** The logs in which a handler hangs that the consumer has reported. */
   readonly reported: Set<string> = new Set();
   readonly lanes: LaneSettings | undefined;
+  readonly #order: LaneKind;
   readonly #world: World<Plan>;
   readonly #history: History;
   readonly #sometimes: Sometimes;
@@ -50,7 +53,7 @@ export class Application {
     const client = new ClientWorld(this.process, components);
     this.process.isForwarded = world.random.chance(0.35);
     const shared: GroupComponents = {
-      onBegun: (member, { logId }, sought) => history.lanesOf(logId)?.begun(member, this.lanes?.by ?? 'log', sought),
+      onBegun: (member, { logId }, sought) => history.lanesOf(logId)?.begun(member, this.#order, sought),
       world: client,
       syncs: new GroupSyncs(client),
       turns: new ReadTurns(client.clock),
@@ -58,7 +61,8 @@ export class Application {
     const { random, plan, isHealed } = world;
     const differs = (): boolean => plan.otherFormatRate > 0 && !isHealed && random.chance(plan.otherFormatRate);
     this.process.isEarlierRelease = differs();
-    const concurrency = differs() ? random.pick([1, 5, 'key'] as const) : plan.concurrency;
+    const concurrency = differs() ? random.pick([1, 5, 'key', { by: 'record' }] as const) : plan.concurrency;
+    this.#order = promisedOrderOf(concurrency);
     const settings = Array.from({ length: plan.membersPerProcess }, () => this.#settingsOf(concurrency));
     this.lanes = settings[0]!.lanes;
     this.#consumers = settings.map((each) => new GroupConsumer(each, shared));
@@ -127,13 +131,14 @@ export class Application {
     );
   }
 
-  async #handle(member: string, { key, value }: LogRecord<string>, context: HandlerContext): Promise<void> {
+  async #handle(member: string, record: LogRecord<string>, context: HandlerContext): Promise<void> {
     // A killed process still runs the promises of its last moment.
     if (this.process.isDead) return await never();
     const { random, plan, isHealed } = this.#world;
+    const { key, value } = record;
     const { logId, offset } = placeOf(value);
     this.#history.started(member, logId, offset);
-    const endInLane = this.#startInLane({ member, key: `${key}`, record: value, context });
+    const endInLane = this.#startInLane({ member, key: key?.toString(), record: value, context });
     this.#history.blame.started(value, this.members, this.#running);
     this.#running += 1;
     const ended = (): void => {
@@ -148,8 +153,8 @@ export class Application {
     const isSlow = !isHealed && random.chance(0.005);
     // With a fraction of a ms, no answer aborts the signal just as the handler returns.
     const fractionMs = endInLane === undefined ? 0 : random.below(2 ** 20) / 2 ** 20;
-    await this.process.work(isSlow ? slowMs : plan.handlerMsMax, leastMsOf(`${key}`) + fractionMs);
-    let outcome = outcomeOf(`${key}`, context.attempt, this.#world);
+    await this.process.work(isSlow ? slowMs : plan.handlerMsMax, leastMsOf(behaviourOf(record)) + fractionMs);
+    let outcome = outcomeOf(behaviourOf(record), context.attempt, this.#world);
     if (outcome === 'crashed' || (offset === plan.crashOffset && context.log === `${inputPrefix}${plan.logs - 1}`)) {
       this.#sometimes.reached('a handler ended its process');
       this.process.kill();
@@ -188,8 +193,7 @@ export class Application {
   }
 
   #startJob(job: Omit<RunningJob, 'by'>): () => void {
-    const { by = 'log', running = 1 } = this.lanes ?? {};
-    return this.#history.jobs.start({ ...job, by }, running);
+    return this.#history.jobs.start({ ...job, by: this.#order }, this.lanes?.running ?? 1);
   }
 
   /** The cause of the failure is gone, at the latest when the faults end. */
@@ -203,7 +207,7 @@ export class Application {
     this.#world.trace('replayed', { process: this.process.name, record });
     this.#history.blame.started(record, this.members, this.#running);
     this.#running += 1;
-    const job = { member, key: `${key}`, record: `the letter of ${record}`, context };
+    const job = { member, key: key?.toString(), record: `the letter of ${record}`, context };
     const endJob = this.lanes && this.#startJob(job);
     await this.process.work(!isHealed && this.lanes && random.chance(0.3) ? slowMs / 2 : plan.handlerMsMax);
     endJob?.();

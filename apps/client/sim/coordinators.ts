@@ -8,7 +8,7 @@ import { isPassing, toCommitlogError } from '../src/failures.js';
 import type { History } from './history.js';
 import { LetterBroker } from './letter-broker.js';
 import type { Logs } from './logs.js';
-import type { Plan } from './plan.js';
+import { type Plan, sharesFromMs } from './plan.js';
 import { SimulatedProcess } from './process.js';
 import { type StoreModel, StoreView } from './store-model.js';
 
@@ -145,7 +145,7 @@ export class Coordinators {
       security: 'insecure',
       isUpgraded: () => world.nowMs >= world.plan.upgradedMs,
       storesProgress: () => world.nowMs >= world.plan.storesProgressMs,
-      hasShares: () => world.nowMs >= 2 * world.plan.storesProgressMs,
+      hasShares: (by) => world.nowMs >= sharesFromMs(world.plan, by),
       clock: process.clock,
       logger: {
         debug() {},

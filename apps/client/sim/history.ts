@@ -5,6 +5,7 @@ import type { World } from '@commitlog/simulation/cluster';
 import { Blame } from './blame.js';
 import { KeyOrder } from './key-order.js';
 import { LaneHistory } from './lanes/lane-history.js';
+import { promisedOrderOf } from './lanes/promised-order.js';
 import { RunningJobs } from './lanes/running-jobs.js';
 import { LetterHistory } from './letter-history.js';
 import type { LogModel } from './log-model.js';
@@ -178,8 +179,7 @@ export class History {
     const { nowMs, plan } = world;
     world.trace('started', { member, logId, offset });
     this.letters.started(`${logId}#${offset}`);
-    // A number above 1 keeps no order.
-    if (plan.concurrency === 1 || plan.concurrency === 'key')
+    if (promisedOrderOf(plan.concurrency) !== 'record')
       this.keys.started(`${logId}#${offset}`, this.#askedMs.get(member) ?? 0);
     const untilMs = log.leasesMs.get(member) ?? 0;
     const what = `${member} starts with ${logId}#${offset}`;

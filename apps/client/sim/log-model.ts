@@ -36,7 +36,7 @@ export class LogModel {
   /** The offsets that compaction has removed. */
   readonly removed: Set<number> = new Set();
   /** The key of the record at each offset. */
-  readonly keys: string[] = [];
+  readonly keys: (string | undefined)[] = [];
   /** Only for a partition: as in its entry in the catalog. */
   place: Place | undefined;
   isDeleted = false;
@@ -62,7 +62,7 @@ export class LogModel {
     return this.#batches.flatMap(({ bytes }) => [...records(bytes)]);
   }
 
-  offsetsOf(key: string): readonly number[] {
+  offsetsOf(key: string | undefined): readonly number[] {
     return [...this.keys.keys()].filter((offset) => this.keys[offset] === key);
   }
 
@@ -73,7 +73,7 @@ export class LogModel {
     const timeMs = this.#world.clock.wallMs();
     const term = this.deadLettersOf === undefined ? 1 : letterTerm;
     stampBatch(bytes, { index: this.#batches.length + 1, term, baseOffset: end, appendTime: timeMs });
-    for (const { key } of records(bytes)) this.keys.push(`${key}`);
+    for (const { key } of records(bytes)) this.keys.push(key?.toString());
     this.#batches.push({ bytes, firstOffset: end, nextOffset: nextOffsetOf(bytes), term, timeMs });
     this.#wake();
     return this.end - 1;

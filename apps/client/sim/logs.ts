@@ -2,6 +2,7 @@ import { ApiError } from '@commitlog/api/client';
 import type { World } from '@commitlog/simulation/cluster';
 import { CommitlogError } from '../src/errors.js';
 import type { History } from './history.js';
+import { fieldsOf } from './lanes/workload.js';
 import { LogModel, type Place } from './log-model.js';
 import type { Plan } from './plan.js';
 import type { StoreModel } from './store-model.js';
@@ -58,9 +59,9 @@ export class Logs {
     for (const letters of this.all) if (letters.deadLettersOf === log.id) this.delete(letters);
   }
 
-  /** Appends a batch of records that say where they are. */
+  /** Appends a batch of records that say where they are. @param keys see `keyless` */
   write(log: LogModel, keys: readonly string[] = [`${log.end % 3}`]): void {
-    log.append(keys.map((key, at) => ({ value: Buffer.from(`${log.id}#${log.end + at}`), key: Buffer.from(key) })));
+    log.append(keys.map((key, at) => ({ value: Buffer.from(`${log.id}#${log.end + at}`), ...fieldsOf(key) })));
   }
 
   trim(log: LogModel, start: number): void {

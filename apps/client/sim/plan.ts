@@ -1,3 +1,4 @@
+import type { LaneKind } from '@commitlog/api/client';
 import { SeededRandom } from '@commitlog/simulation';
 import type { WorkerSettings } from '../src/public/consumer.js';
 import type { StoreViewPlan } from './store-model.js';
@@ -48,8 +49,13 @@ export interface Plan extends StoreViewPlan {
   readonly faultRate: number;
   /** When the coordinators begin to store cursors together, in ms. */
   readonly upgradedMs: number;
-  /** When they begin to store progress, in ms. Shares begin at twice that time. */
+  /** When they begin to store progress, in ms. Shares begin later: see {@link sharesFromMs}. */
   readonly storesProgressMs: number;
+}
+
+/** When the coordinators begin to store shares and kept jobs with these lanes. */
+export function sharesFromMs({ storesProgressMs }: Plan, by: LaneKind | undefined): number {
+  return (by === 'key-or-record' ? 3 : 2) * storesProgressMs;
 }
 
 /** The generator of a seed, from which those of each purpose are forked. */
@@ -74,7 +80,7 @@ export function drawPlan(seed: string): Plan {
             .pick([[], [5], [1, 2, 4], [2, 4, 8], [2, 3, 5], [3, 4, 8]])
         : [],
     // Results are written in order.
-    concurrency: use === 'run' ? random.pick([1, 1, 5, 'key'] as const) : 1,
+    concurrency: use === 'run' ? random.pick([1, 1, 1, 5, 'key', { by: 'record', running: 5 }] as const) : 1,
     hasHardKeys: false,
     hasSeeks: false,
     isCompacted: false,
@@ -132,6 +138,7 @@ export function drawLanePlan(seed: string): Plan {
       { by: 'key', running: 2, unfinished: 4 },
       { by: 'key', running: 1, unfinished: 20 },
       { by: 'record', running: 3, unfinished: 8 },
+      { running: 2, unfinished: 6 },
       4,
     ]),
     hasHardKeys: true,

@@ -51,6 +51,7 @@ export const states: readonly string[] = [
   'two keys had the same hash',
   'a crash was found behind a stuck key',
   'a log was split',
+  'records without a key were shared',
   'shares with different fronts were joined',
   'the owner of a share was lost',
   'a kept job was handled',

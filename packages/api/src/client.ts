@@ -26,6 +26,7 @@ export {
   finishedIn,
   frontOf,
   hasSlot,
+  isKeyLane,
   keptJobsMax,
   type LaneKind,
   laneHashOf,

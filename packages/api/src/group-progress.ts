@@ -1,7 +1,12 @@
 import { Buffer } from 'node:buffer';
 
-/** Which records share a lane, and so are processed in order. */
-export type LaneKind = 'log' | 'key' | 'record';
+const laneKinds = ['log', 'key', 'record', 'key-or-record'] as const;
+
+/**
+ * Which records share a lane, and so are processed in order. With `key`, all records without a key
+ * share one. With `key-or-record`, each of them has its own.
+ */
+export type LaneKind = (typeof laneKinds)[number];
 
 /**
  * How far an owner has come beyond its cursor. A record before the front is finished, unless its
@@ -15,7 +20,7 @@ export interface Progress {
 }
 
 export interface LaneProgress {
-  /** Of the key, with 48 bits. */
+  /** See {@link laneHashOf}. It has 48 bits. */
   readonly hash: number;
   /** The lane has no unfinished record before this offset. */
   readonly offset: number;
@@ -56,13 +61,14 @@ const frontsBytes = 6 * slotCount;
 /** Release 0.3.0 also sets the flag 2, which is ignored. */
 const flags = { isPostponed: 1, isSingle: 4 } as const;
 
+/** Each kind has its own format, because a release that read it as another would skip records. */
 export function progressFormatOf(by: LaneKind): string {
   return `${by}/1`;
 }
 
 /** The reverse of {@link progressFormatOf}; `undefined` for the format of another client. */
 export function laneKindOf(format: string | undefined): LaneKind | undefined {
-  return (['log', 'key', 'record'] as const).find((by) => progressFormatOf(by) === format);
+  return laneKinds.find((by) => progressFormatOf(by) === format);
 }
 
 /** As `Progress` in `groups.proto`. */
@@ -149,11 +155,36 @@ export function finishedIn(progress: Progress, by: LaneKind): (record: KeyedReco
   };
 }
 
+/**
+ * With `key-or-record`, the lanes below this number are offsets, and the others belong to keys.
+ * {@link slotOf} ignores this bit, so setting it keeps the keys spread evenly.
+ */
+const firstKeyLane = 2 ** 43;
+
+/** Whether a lane has all records of a key. Those of single records end with that record. */
+export function isKeyLane(by: LaneKind | undefined, hash: number): boolean {
+  return by === 'key' || (by === 'key-or-record' && hash >= firstKeyLane);
+}
+
 /** The lane of a record. Stored progress has these numbers, so they are part of its format. */
 export function laneHashOf(by: LaneKind, { offset, key }: KeyedRecord): number {
-  if (by === 'record') return offset % 2 ** 48;
-  if (by === 'log' || key === undefined) return 0;
-  // FNV-1a, and a second state with MurmurHash2's multiplier. A collision only joins two lanes.
+  switch (by) {
+    case 'log':
+      return 0;
+    case 'key':
+      return key === undefined ? 0 : keyHashOf(key);
+    case 'record':
+      return offset % 2 ** 48;
+    case 'key-or-record': {
+      if (key === undefined) return offset % firstKeyLane;
+      const hash = keyHashOf(key);
+      return hash < firstKeyLane ? hash + firstKeyLane : hash;
+    }
+  }
+}
+
+/** FNV-1a, and a second state with MurmurHash2's multiplier. A collision only joins two lanes. */
+function keyHashOf(key: Uint8Array): number {
   let [low, high] = [0x811c9dc5, key.length];
   for (let at = 0; at < key.length; at += 1) {
     low = Math.imul(low ^ key[at]!, 0x01000193);

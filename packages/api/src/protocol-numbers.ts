@@ -115,6 +115,8 @@ export const protocolNumbers = {
   restoredLetters: 18,
   /** Partitioned logs that record whether all keys are where their hash puts them. */
   keyPlacement: 19,
+  /** Shares, kept jobs and notes of workers that order only the records with a key. */
+  orderedConcurrency: 19,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

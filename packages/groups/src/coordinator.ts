@@ -1,6 +1,7 @@
 import {
   ApiError,
   type groupsV1,
+  type LaneKind,
   laneKindOf,
   type Principal,
   requireLogName,
@@ -63,8 +64,8 @@ export interface GroupCoordinatorComponents {
   readonly isUpgraded?: () => boolean;
   /** Whether all nodes know the progress of members. Default: true. */
   readonly storesProgress?: () => boolean;
-  /** Whether all nodes know shares, kept jobs and notes. Default: true. */
-  readonly hasShares?: () => boolean;
+  /** Whether all nodes know shares, kept jobs and notes with such lanes. Default: true. */
+  readonly hasShares?: (by: LaneKind) => boolean;
   /** Whether all nodes can read the names of Kafka's groups. Default: true. */
   readonly hasKafka?: () => boolean;
   /** Whether all nodes know compaction. Before that, no log has gaps. Default: true. */
@@ -315,7 +316,7 @@ export class GroupCoordinator {
     const format = requireProgressFormat(member.progressFormat);
     const progressFormat = this.#with.storesProgress?.() === false ? undefined : format;
     const by = laneKindOf(progressFormat);
-    const takesNotes = member.takesNotes === true && by !== undefined && this.#with.hasShares?.() !== false;
+    const takesNotes = member.takesNotes === true && by !== undefined && this.#with.hasShares?.(by) !== false;
     return { progressFormat, takesNotes, sharesKeys: takesNotes && by !== 'log' && member.sharesKeys === true };
   }
 

@@ -1,4 +1,4 @@
-import { defaultLog, type Handlers, notLeader, type Principal, type Security } from '@commitlog/api';
+import { defaultLog, type Handlers, type LaneKind, notLeader, type Principal, type Security } from '@commitlog/api';
 import type { coordinatorV1 } from '@commitlog/api/peer';
 import type { Broker, Caller } from '@commitlog/broker';
 import { needsUpgrade } from '@commitlog/broker/internal';
@@ -67,7 +67,8 @@ export class NodeGroups {
     const { system, logs, features, broker, security, clock, random, logger } = components;
     const { store } = system;
     this.#with = components;
-    const hasShares = (): boolean => features.has('groupShares');
+    const hasShares = (by: LaneKind | undefined): boolean =>
+      features.has(by === 'key-or-record' ? 'orderedConcurrency' : 'groupShares');
     this.coordinator = new GroupCoordinator(principal.nodeId, {
       ...{ store, security, clock, logger, memberTimeoutMs },
       isUpgraded: () => features.has('latestCursors'),

@@ -198,19 +198,19 @@ it('hides an interrupted restore, and a running worker then continues at its cur
 });
 
 it.each([
-  ['a plain log', {}],
-  ['a partitioned log', { partitions: 2 }],
-])('brings back the dead letters, the replays and the progress of %s', async (_, settings) => {
+  ['a plain log', {}, 4],
+  ['a partitioned log', { partitions: 2 }, 'key'],
+] as const)('brings back the dead letters, the replays and the progress of %s', async (_, settings, concurrency) => {
   const { client, dir, run } = await started();
   await client.logs.create('jobs', settings);
   const append = async (...keys: string[]): Promise<void> => {
-    for (const key of keys) await client.log('jobs').append(key, { key });
+    for (const key of keys) await client.log('jobs').append(key, key === 'pending' ? {} : { key });
   };
   const failing = new Set(['replayed', 'pending']);
   const finished: string[] = [];
   const work = (on = client) => {
     const events = { error() {}, retry() {}, deadLetter() {} };
-    const worker = on.consumer({ group: 'work', logs: 'jobs', concurrency: 'key', maxAttempts: 1, on: events });
+    const worker = on.consumer({ group: 'work', logs: 'jobs', concurrency, maxAttempts: 1, on: events });
     onTestFinished(() => worker.close());
     void worker.run(({ value }) => {
       if (value === 'waiting') throw retryLater({ after: '1h' });

@@ -16,8 +16,9 @@ import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import type { LetterHistory } from '../letter-history.js';
 import type { LogModel } from '../log-model.js';
-import type { Plan } from '../plan.js';
+import { type Plan, sharesFromMs } from '../plan.js';
 import { lossesIn, type Share, sharesAt, sharesIn, sharesOnlyIn } from '../shares.js';
+import { isOrdered } from './promised-order.js';
 import type { Outcome } from './workload.js';
 
 export interface LaneHistoryComponents {
@@ -140,12 +141,15 @@ export class LaneHistory {
     const { world } = this.#with;
     const owner = this.#owners.get(member)!;
     const { epoch, by, known } = owner;
-    const lane = by === 'record' ? [offset] : this.#log.offsetsOf(this.#log.keys[offset]!);
+    const key = this.#log.keys[offset];
+    const lane = isOrdered(by, key) ? this.#log.offsetsOf(key) : [offset];
     const earlier = lane.find((at) => at >= owner.firstOffset && at < offset && this.#isOpen(at, known.finished));
     if (earlier !== undefined) this.#violated('a key is processed in order', offset, `starts before #${earlier} ends`);
     if (known.finished.has(offset)) this.#violated('an orderly handover repeats nothing', offset, 'starts again');
     if (!hasSlot(owner.slots, this.#slotOf(by, offset)))
       this.#violated('one owner at a time', offset, 'is in another share');
+    if (by === 'key-or-record' && key === undefined && owner.slots !== allSlots)
+      this.#with.sometimes.reached('records without a key were shared');
     this.#checkRetry(owner, offset, attempt);
     // A member may not know of a reset yet.
     if (this.#counts(member, epoch))
@@ -186,7 +190,8 @@ export class LaneHistory {
     }
     if (now.progress !== undefined && world.nowMs < world.plan.storesProgressMs)
       world.violated('progress is stored only after the upgrade', this.#log.id);
-    if ((now.shares ?? now.kept) !== undefined && world.nowMs < 2 * world.plan.storesProgressMs)
+    const by = laneKindOf(now.sharedFormat ?? now.kept?.[0]?.format);
+    if ((now.shares ?? now.kept) !== undefined && world.nowMs < sharesFromMs(world.plan, by))
       world.violated('shares are stored only after the upgrade', this.#log.id);
   }
 
@@ -248,7 +253,8 @@ export class LaneHistory {
   }
 
   #hashOf(by: LaneKind, offset: number): number {
-    return laneHashOf(by, { offset, key: Buffer.from(this.#log.keys[offset]!) });
+    const key = this.#log.keys[offset];
+    return laneHashOf(by, { offset, key: key === undefined ? key : Buffer.from(key) });
   }
 
   #slotOf(by: LaneKind, offset: number): number {

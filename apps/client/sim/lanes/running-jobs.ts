@@ -2,12 +2,13 @@ import type { LaneKind } from '@commitlog/api/client';
 import type { World } from '@commitlog/simulation/cluster';
 import type { HandlerContext } from '../../src/public/handler.js';
 import type { Plan } from '../plan.js';
+import { isOrdered } from './promised-order.js';
 
 /** A handler of a log or of its replay. */
 export interface RunningJob {
   readonly member: string;
   readonly by: LaneKind;
-  readonly key: string;
+  readonly key: string | undefined;
   /** `<log id>#<offset>`, and another text for a replayed letter. */
   readonly record: string;
   readonly context: HandlerContext;
@@ -32,8 +33,9 @@ export class RunningJobs {
     const world = this.#world;
     if (!this.hasFreeSlot(member, context.logId, runningMax))
       world.violated('handlers stay within their limits', `${record} starts in ${member}`);
+    const isExclusive = by !== 'log' && isOrdered(by, key);
     for (const other of this.#running) {
-      const isSameKey = by === 'key' && other.by === by && other.key === key && other.context.logId === context.logId;
+      const isSameKey = isExclusive && other.by === by && other.key === key && other.context.logId === context.logId;
       if (
         (isSameKey || (other.record === record && record.startsWith(context.logId))) &&
         world.nowMs < this.leasesMs.get(other.member)!

@@ -6,7 +6,7 @@ import type { History } from '../history.js';
 import type { LogModel } from '../log-model.js';
 import type { Logs } from '../logs.js';
 import type { Plan } from '../plan.js';
-import { collidingKeys } from './workload.js';
+import { collidingKeys, keyless } from './workload.js';
 
 export interface StuckKeyComponents {
   readonly world: World<Plan>;
@@ -27,6 +27,7 @@ const searchMsMax = 180_000;
 /**
  * Follows the faults. One key waits for an hour, while the other keys must get through a
  * deployment, past a record that ends its process, and past keys that are retried without a pause.
+ * Unless they count as one key, records without a key must also get past each other.
  */
 export async function checkStuckKey(log: LogModel, lanes: LaneSettings, components: StuckKeyComponents): Promise<void> {
   const { world, history, sometimes, logs, restart } = components;
@@ -34,7 +35,7 @@ export async function checkStuckKey(log: LogModel, lanes: LaneSettings, componen
   if (hashes.size === 1) sometimes.reached('two keys had the same hash');
   const healthy = ['busy', 'busy', 'busy', 'key 0', 'key 1', ...collidingKeys];
   // Without an order, each stuck record would take a lane.
-  const mixed = lanes.by === 'key' ? healthy.flatMap((key) => ['stuck', 'stuck', key]) : healthy;
+  const mixed = lanes.by !== 'record' ? healthy.flatMap((key) => ['stuck', 'stuck', key]) : healthy;
   logs.write(log, ['stuck']);
   await finish(log, mixed, healthyMsMax, components);
   await restart();
@@ -43,8 +44,12 @@ export async function checkStuckKey(log: LogModel, lanes: LaneSettings, componen
     await finish(log, [...mixed, 'fatal', ...mixed], searchMsMax, components);
     sometimes.reached('a crash was found behind a stuck key');
   }
-  // The stuck key has one lane, and the healthy ones need another.
-  const restlessCount = Math.min(7, (lanes.unfinished ?? lanesMax) - 2);
+  if (lanes.by !== 'key') {
+    logs.write(log, [keyless('stuck')]);
+    await finish(log, [...healthy.map(keyless), ...mixed], healthyMsMax, components);
+  }
+  // Up to two lanes are stuck, and the healthy ones need another.
+  const restlessCount = Math.min(7, (lanes.unfinished ?? lanesMax) - (lanes.by === 'key' ? 2 : 3));
   logs.write(
     log,
     Array.from({ length: restlessCount }, (_, at) => `restless ${at}`),

@@ -1,5 +1,7 @@
+import type { RecordInput } from '@commitlog/record';
 import type { SeededRandom } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
+import type { LogRecord } from '../../src/public/record.js';
 import type { Plan } from '../plan.js';
 
 /** How an attempt ends. */
@@ -11,8 +13,26 @@ export const collidingKeys: readonly string[] = ['gpjaafkbaajd', 'eocdbkmaimik']
 /** Just below the time limit of handlers. */
 export const longJobMs = 7700;
 
+const keylessPrefix = 'no key: ';
+
+/** In place of a key: the record gets none, but its handler behaves as it does for this one. */
+export function keyless(key: string): string {
+  return `${keylessPrefix}${key}`;
+}
+
+export function fieldsOf(key: string): Pick<RecordInput, 'key' | 'headers'> {
+  if (!key.startsWith(keylessPrefix)) return { key: Buffer.from(key) };
+  return { headers: [{ key: 'behaviour', value: Buffer.from(key.slice(keylessPrefix.length)) }] };
+}
+
+/** The key that says how long a record's handler takes, and how it ends. */
+export function behaviourOf({ key, headers }: LogRecord<string>): string {
+  return `${key ?? headers.find((header) => header.key === 'behaviour')?.value}`;
+}
+
 /** The key of the next record while there are faults. */
 export function drawKey(random: SeededRandom): string {
+  if (random.chance(0.2)) return keyless(drawKey(random).replace(keylessPrefix, ''));
   if (random.chance(0.4)) return `key ${random.below(12)}`;
   return random.pick(['busy', 'busy', 'busy', 'failing', 'postponed', `slow ${random.below(6)}`, ...collidingKeys]);
 }

@@ -3,6 +3,33 @@ import type { Mutant } from '@commitlog/simulation/mutants';
 /** Planted bugs in lanes and in their stored progress. */
 export const laneMutants: readonly Mutant[] = [
   {
+    name: 'lanes-number-keeps-no-order',
+    trap: 'with a number as `concurrency`, the records of a key overtake each other',
+    patches: [
+      {
+        file: 'packages/api/src/group-progress.ts',
+        find: 'if (key === undefined) return offset',
+        replace: 'if (true) return offset',
+      },
+    ],
+  },
+  {
+    name: 'lanes-keyless-records-wait',
+    trap: 'with a number as `concurrency`, a record without a key waits for another one',
+    patches: [
+      {
+        file: 'packages/api/src/group-progress.ts',
+        find: 'return offset % firstKeyLane;',
+        replace: 'return firstKeyLane;',
+      },
+    ],
+  },
+  {
+    name: 'lanes-key-taken-for-one-record',
+    trap: 'with a number as `concurrency`, the next owner skips the later records of a waiting key',
+    patches: [{ file: 'packages/api/src/group-progress.ts', find: 'hash >= firstKeyLane', replace: 'false' }],
+  },
+  {
     name: 'lanes-progress-survives-a-reset',
     trap: 'progress from before a reset makes the owner skip records',
     patches: [

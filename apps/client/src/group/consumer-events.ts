@@ -22,7 +22,6 @@ export class ConsumerEvents {
   readonly #with: ConsumerEventsComponents;
   readonly #printer: FailurePrinter;
   #syncFailingSinceMs: number | undefined;
-  #hasWarnedOfKeys = false;
   #hasWarnedOfDelay = false;
 
   constructor(on: ConsumerCallbacks, components: ConsumerEventsComponents) {
@@ -48,7 +47,7 @@ export class ConsumerEvents {
     return true;
   }
 
-  /** This and the next four never go to `on.error`, because programs may stop at such an error. */
+  /** This and the next three never go to `on.error`, because programs may stop at such an error. */
   skipped(log: string, count: number): void {
     if (!this.tell('skipped', log, count)) this.#with.observer.warn(skippedRecords(log, count, 'on.skipped'));
   }
@@ -70,14 +69,6 @@ export class ConsumerEvents {
   outage(log: string, failures: number): void {
     const message = `${failures} records of ${log} have failed in a row, so new ones begin more slowly until one succeeds`;
     this.#printer.add('outage', { code: 'HANDLER_FAILED', message, thrown: undefined });
-  }
-
-  /** Warns once that a number as `concurrency` gives up the order of keys. */
-  unorderedKey(running: number): void {
-    if (this.#hasWarnedOfKeys) return;
-    this.#hasWarnedOfKeys = true;
-    const message = `the records have keys, but concurrency: ${running} keeps no order. To keep each key in order, set { by: 'key', running: ${running} }, and otherwise { by: 'record', running: ${running} }`;
-    this.#with.observer.warn({ code: 'INVALID_ARGUMENT', message });
   }
 
   /** A problem that a person must solve. It is reported once, so it needs no limit. */

@@ -125,10 +125,7 @@ export class GroupConsumer<T> implements Consumer<T> {
     const { clock } = this.#with.world;
     const init = {
       handler: this.#observer.handler(handler),
-      decode: (view: RecordView, place: BatchPlace) => {
-        if (lanes?.isImplied && view.key !== undefined) this.#events.unorderedKey(lanes.running);
-        return decode(view, place, codec);
-      },
+      decode: (view: RecordView, place: BatchPlace) => decode(view, place, codec),
     };
     const memories = { flowing: new SharedMemory(prefetchBytes / 4), lagging: new SharedMemory(prefetchBytes / 4) };
     const processorOf: ProcessorOf = (worker, attempts) => {

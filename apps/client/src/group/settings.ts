@@ -100,15 +100,15 @@ function lanesOf(concurrency: NonNullable<ConsumerOptions<unknown>['concurrency'
   if (concurrency === 'key') return lanesOf({ by: 'key' });
   if (typeof concurrency !== 'object' || concurrency === null) {
     requireWithin('concurrency', concurrency, 1, lanesMax);
-    return concurrency === 1 ? undefined : { ...lanesOf({ by: 'record', running: concurrency })!, isImplied: true };
+    return concurrency === 1 ? undefined : lanesOf({ running: concurrency });
   }
   const { by, unfinished, shared = true, running = Math.min(runningDefault, unfinished ?? lanesMax) } = concurrency;
-  if (by !== 'key' && by !== 'record') {
+  if (by !== undefined && by !== 'key' && by !== 'record') {
     throw invalid(`concurrency: expected { by: 'key' or 'record', running, unfinished }, got ${inspect(concurrency)}`);
   }
   if (unfinished !== undefined) requireWithin('concurrency.unfinished', unfinished, 1, lanesMax);
   requireWithin('concurrency.running', running, 1, unfinished ?? lanesMax);
-  return { by, running, unfinished, isShared: shared };
+  return { by: by ?? 'key-or-record', running, unfinished, isShared: shared };
 }
 
 /** Chooses between the two forms as {@link durationSetting} does. */

@@ -28,8 +28,9 @@ export interface ConsumerSettings<T> {
   readonly from?: ConsumeFrom;
   /**
    * How many records of one log {@link Consumer.run} processes at the same time. Default 1: in
-   * order. `'key'` is short for `{ by: 'key' }`, and a higher number for
-   * `{ by: 'record', running }`: see {@link WorkerSettings}.
+   * order. With a higher number, records with the same key stay in order, and those without a key
+   * run in any order. That is short for `{ running }`, and `'key'` for `{ by: 'key' }`: see
+   * {@link Concurrency}.
    */
   readonly concurrency?: number | 'key';
   /** Maximum number of running handlers in all logs of this consumer. Default: no limit. */
@@ -116,10 +117,11 @@ export interface ConsumerOptions<T> extends Omit<WorkerSettings<T>, 'retry'> {
 /** How the records of one log are processed at the same time. */
 export interface Concurrency {
   /**
-   * `'key'`: records with the same key stay in order, and those without a key count as one key.
-   * `'record'`: in no order.
+   * By default, records with the same key stay in order, and those without a key run in any order.
+   * With `'key'`, the records without a key stay in order too, as if they had one key. With
+   * `'record'`, all records run in any order.
    */
-  readonly by: 'key' | 'record';
+  readonly by?: 'key' | 'record';
   /** Maximum number of running handlers, up to 1,000. Default 64. */
   readonly running?: number;
   /**

@@ -108,15 +108,6 @@ test('callbacks replace the printing', async () => {
   expect([world.valuesOf('jobs.dead'), printed]).toEqual([['a', 'b', 'c'], []]);
 });
 
-test.each([
-  [3, 1],
-  [{ by: 'record' }, 0],
-] as const)('concurrency %j warns %i times that keys lose their order', async (concurrency, count) => {
-  const { world, printed } = start({ concurrency }, succeed);
-  await world.pass(100);
-  expect(printed).toEqual(Array(count).fill(expect.stringContaining("set { by: 'key', running: 3 }")));
-});
-
 test('an outage is printed although the program handles retries', async () => {
   const { world, printed } = start({ retry, concurrency: { by: 'record' }, on: { retry() {} } }, refuse);
   world.put('jobs', ...Array(200).fill('a'));
@@ -158,7 +149,7 @@ describe('a member reports', () => {
     ],
     [
       'unsaved-progress',
-      { retry, concurrency: 2 },
+      { retry, concurrency: { by: 'record', running: 2 } },
       ({ offset }) => offset === 0 && refuse(),
       ({ world }) => {
         world.progress = undefined;

@@ -7,15 +7,12 @@ let cluster: TestCluster;
 let client: Commitlog<string>;
 
 beforeAll(async () => {
-  // A number as concurrency warns that the records have keys.
-  vi.spyOn(process, 'emitWarning').mockReturnValue();
   cluster = await createTestCluster({ nodes: 1 });
   client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: '1min' });
 });
 afterAll(async () => {
   await client.close();
   await cluster.stop();
-  vi.restoreAllMocks();
 });
 
 type Settings = Partial<Pick<Parameters<Commitlog['consumer']>[0], 'concurrency' | 'maxAttempts'>>;
@@ -123,7 +120,7 @@ test.concurrent('reaches the jobs of all members that share a log', async () => 
   await until(status, { cursor: 66, deadLetters: 16 });
 });
 
-test.concurrent.each(['one', 'key'])('retries and skips a job in a replay: %s', async (way) => {
+test.concurrent.each(['one', 'key', 'number'])('retries and skips a job in a replay: %s', async (way) => {
   const name = `replayed-${way}`;
   const { work, jobs, status, letter } = await queueOf(name, 'good', 'bad');
   await using first = work({ maxAttempts: 1 });

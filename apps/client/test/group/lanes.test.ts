@@ -39,6 +39,30 @@ const failBad = ({ key }: { key: Buffer | undefined }): void => {
   if (`${key}` === 'bad') throw new Error('refused');
 };
 
+describe('the order of records', () => {
+  /** Later records are quicker, so they overtake earlier ones if they may. */
+  async function finishedWith(concurrency: NonNullable<WorkerSettings<string>['concurrency']>) {
+    const { world, done, work } = backlog(0);
+    const keys = ['a', 'a', '', '', undefined, undefined].map((key) => (key === undefined ? key : Buffer.from(key)));
+    world.add(
+      'jobs',
+      keys.map((key) => ({ key, value: Buffer.from('job') })),
+    );
+    await work(1000, { concurrency }, ({ offset }) => sleep(100 - offset, world.clock));
+    const inOrder = (first: number): boolean => done.indexOf(first) < done.indexOf(first + 1);
+    return { count: done.length, key: inOrder(0), emptyKey: inOrder(2), noKey: inOrder(4) };
+  }
+
+  test.each([
+    [20, { key: true, emptyKey: true, noKey: false }],
+    [{ running: 20 }, { key: true, emptyKey: true, noKey: false }],
+    ['key', { key: true, emptyKey: true, noKey: true }],
+    [{ by: 'record' }, { key: false, emptyKey: false, noKey: false }],
+  ] as const)('with concurrency %j is %j', async (concurrency, order) => {
+    expect(await finishedWith(concurrency)).toEqual({ count: 6, ...order });
+  });
+});
+
 describe('a failing key', () => {
   test('stops no other key, and continues in order after its records were dropped', async () => {
     const { world, done, start } = backlog(25_000, badOrOwn);
@@ -79,7 +103,7 @@ test('a hanging handler does not hold up other keys when the memory is full', as
   expect(done).toHaveLength(1800);
 });
 
-describe.each([1, 5, 'key'] as const)('with concurrency %s', (concurrency) => {
+describe.each([1, 5, 'key', { by: 'record', running: 5 }] as const)('with concurrency %j', (concurrency) => {
   test('orderly handovers repeat nothing', async () => {
     const { world, done, work } = backlog(100, badOrOwn);
     for (let owners = 0; owners < 50 && done.length < 100; owners += 1) {
@@ -176,7 +200,8 @@ test('records that a handler gives up are no outage', async () => {
 
 test('last attempts keep their time while one record in ten fails', async () => {
   const { world, done, work } = backlog(2000, badOrOwn);
-  await work(5500, { concurrency: 4, maxAttempts: 2, retry: { first: '5s', max: '5s' } }, failBad);
+  const concurrency = { by: 'record', running: 4 } as const;
+  await work(5500, { concurrency, maxAttempts: 2, retry: { first: '5s', max: '5s' } }, failBad);
   expect([world.valuesOf('jobs.dead').length, done.length]).toEqual([200, 1800]);
 });
 

@@ -151,12 +151,12 @@ describe('a record that ends its process', () => {
   test.each([3, 12])('costs the next release little if it does not exist, after %i crashes', async (crashes) => {
     const { world, worker } = clusterWith(1, 1000);
     for (let starts = 0; starts < crashes; starts += 1) {
-      const { consumer, process } = worker({ concurrency: 50 });
+      const { consumer, process } = worker({ concurrency: { by: 'record', running: 50 } });
       void consumer.run(() => sleep(1500, process.clock).then(() => [process.kill(), never][1]));
       await world.until(() => process.isDead, 15_000);
     }
     let done = 0;
-    const { consumer, process } = worker({ concurrency: 50 });
+    const { consumer, process } = worker({ concurrency: { by: 'record', running: 50 } });
     void consumer.run(async () => {
       await sleep(1000, process.clock);
       done += 1;

@@ -1,6 +1,7 @@
 import { sleep } from '@commitlog/runtime';
 import { expect, test, vi } from 'vitest';
-import { type Consumer, giveUp, retryLater, type WorkerSettings } from '../../src/index.js';
+import { keyless } from '../../sim/lanes/workload.js';
+import { type Consumer, giveUp, retryLater, text, type WorkerSettings } from '../../src/index.js';
 import { clusterWith } from './virtual-cluster.js';
 
 type Handler = Parameters<Consumer<string>['run']>[0];
@@ -44,6 +45,44 @@ test('workers divide a backlog as they come and go, and each key stays in order'
   expect(ascending(done)).toEqual([...Array(600).keys()]);
   expect(done.filter((offset, at) => done.indexOf(offset - 100) > at)).toEqual([]);
   expect(Math.min(...workers.map(({ count }) => count))).toBeGreaterThan(30);
+});
+
+test('workers with a number share records without a key, and keep each key in order', async () => {
+  const { world, add, done, join, work } = queue(['first']);
+  const withoutKey = [0, 0];
+  for (const at of [0, 1]) {
+    const handler: Handler = ({ key, offset }) => {
+      if (key === undefined) withoutKey[at]! += 1;
+      return work(100 - offset);
+    };
+    join(handler, { concurrency: 20 });
+  }
+  await world.pass(3000);
+  add([...keysOf(32).map(keyless), ...keysOf(32, 4)]);
+  await world.pass(1000);
+  expect([withoutKey, ascending(done)]).toEqual([[16, 16], [...Array(65).keys()]]);
+  expect(done.filter((offset, at) => offset >= 37 && done.indexOf(offset - 4) > at)).toEqual([]);
+});
+
+test.each([
+  ['run', [0, 2, 3]],
+  ['runBatches', [0, 1, 2, 3, 4]],
+  ['transform', [0, 1, 2, 3, 4]],
+] as const)('after a worker with a number, %s skips no unfinished record', async (how, expected) => {
+  const { world, done, join, worker } = queue(['a', 'b', keyless('x'), 'a', keyless('x')]);
+  const former = join(({ offset }) => offset % 2 === 0 && offset < 4 && Promise.reject(retryLater({ after: '3s' })), {
+    concurrency: 4,
+  });
+  await world.pass(2000);
+  void former.consumer.close();
+  const calls: number[] = [];
+  const handle = ({ offset }: { readonly offset: number }): undefined => void calls.push(offset);
+  const { consumer } = worker({ concurrency: how === 'run' ? 4 : 1 });
+  if (how === 'run') void consumer.run(handle);
+  else if (how === 'runBatches') void consumer.runBatches(({ records }) => records.map(handle));
+  else void consumer.transform({ to: 'out', codec: text() }, handle);
+  await world.pass(4000);
+  expect([done, ascending(calls)]).toEqual([[1, 4], expected]);
 });
 
 test.each([1, 4, { by: 'key', shared: false }] as const)('a worker with %j ends the sharing', async (concurrency) => {
@@ -91,7 +130,7 @@ test('workers share a log again after a crash and a change of `by`', async () =>
   const former = [join(), join()];
   await world.pass(3000);
   for (const { process } of former) process.kill();
-  const workers = former.map(() => join(undefined, { concurrency: 4 }));
+  const workers = former.map(() => join(undefined, { concurrency: { by: 'record', running: 4 } }));
   await world.pass(8000);
   add(keysOf(32));
   await world.pass(1000);
@@ -269,7 +308,9 @@ test.each([
   ['key', 1],
   [50, 'key'],
   ['key', 50],
-] as const)('finished jobs stay finished when concurrency changes from %s to %s', async (before, after) => {
+  [{ by: 'record' }, 50],
+  [50, { by: 'record' }],
+] as const)('finished jobs stay finished when concurrency changes from %j to %j', async (before, after) => {
   const { world, done, join } = queue(keysOf(100));
   const dueMs = world.clock.wallMs() + 10_000;
   const handler: Handler = ({ offset }) =>

@@ -1,4 +1,12 @@
-import { ApiError, cutErrorText, type groupsV1, keptJobsMax, requireOffset } from '@commitlog/api';
+import {
+  ApiError,
+  cutErrorText,
+  type groupsV1,
+  keptJobsMax,
+  type LaneKind,
+  laneKindOf,
+  requireOffset,
+} from '@commitlog/api';
 import { upgradeAdvice } from '@commitlog/api/peer';
 import type { Caller } from '@commitlog/broker';
 import { groupActions } from '@commitlog/broker/internal';
@@ -20,8 +28,8 @@ export interface JobAdministrationComponents extends JobKeysComponents {
   readonly access: GroupAccess;
   readonly index: LogIndex;
   readonly rounds: Rounds;
-  /** Whether all nodes know notes. */
-  readonly hasShares: () => boolean;
+  /** Whether all nodes know notes with such lanes. */
+  readonly hasShares: (by: LaneKind | undefined) => boolean;
 }
 
 type Operator = Pick<Caller, 'principal' | 'signal' | 'deadlineMs'>;
@@ -83,9 +91,6 @@ export class JobAdministration {
     const name = requireAnyGroupName(request.group);
     const offset = requireOffset(request.offset);
     access.requireOnGroup(principal, ['admin'], name);
-    if (!hasShares()) {
-      throw unsupported(`the cluster's upgrade is not finished: ${upgradeAdvice}`);
-    }
     await index.loaded();
     return await rounds.run({
       groups: [name, replayGroupOf(name)],
@@ -97,6 +102,9 @@ export class JobAdministration {
         const cursors = logs.map(({ source }) => ({ log: source }));
         requireCursors(principal, { group: name, cursors, advice: 'the job is in this one' }, this.#with);
         const { within, job } = requireWaiting(logs, { ...request, offset });
+        if (!hasShares(laneKindOf(within.stored.progress?.format ?? within.stored.sharedFormat))) {
+          throw unsupported(`the cluster's upgrade is not finished: ${upgradeAdvice}`);
+        }
         requireNotes(within, nowMs);
         within.group.decide(within.log.id, job, outcomeOf(job));
         return () => ({});

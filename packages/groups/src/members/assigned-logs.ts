@@ -1,4 +1,4 @@
-import { type groupsV1, keptJobsMax, laneKindOf } from '@commitlog/api';
+import { type groupsV1, isKeyLane, keptJobsMax, laneKindOf } from '@commitlog/api';
 import type { IndexedLog, LogIndex } from '../logs/log-index.js';
 import { reportedResults } from '../restore/restored-cursors.js';
 import { reportedDeaths } from '../state/crashes.js';
@@ -32,9 +32,9 @@ export function assignedLogs(
   const { id, progressFormat, takesNotes, takesReplays } = report;
   const heldLogs = new Map(report.held.filter(({ isReleased }) => !isReleased).map((held) => [held.log, held]));
   // A log and its replay have the same keys, but different records.
-  const hasKeyLanes = takesNotes && laneKindOf(progressFormat) === 'key';
+  const by = takesNotes ? laneKindOf(progressFormat) : undefined;
   const keptIn = (of: Group | undefined, log: string): readonly KeptJob[] =>
-    (hasKeyLanes && of?.cursors.get(log)?.kept) || [];
+    of?.cursors.get(log)?.kept?.filter(({ lane }) => isKeyLane(by, lane)) ?? [];
   // Without `replay`, the next request also concerns it, and finds out which keys are busy there.
   const knowsBusyKeys = (letters: string): boolean => {
     const stored = replay?.cursors.get(letters);

@@ -4,6 +4,7 @@ import {
   encodeProgress,
   frontOf,
   type groupsV1,
+  isKeyLane,
   type LaneProgress,
   laneKindOf,
   lanesMax,
@@ -139,7 +140,7 @@ export function decodedProgress(share: StoredShare, format: string | undefined =
   if (progress === undefined) return { front: cursor, lanes: [] };
   const lanes = progress.lanes.flatMap((lane): LaneProgress[] => {
     if (lane.offset >= cursor) return [lane];
-    const isFinished = by !== 'key' || frontOf(progress, slotOf(lane.hash)) <= cursor;
+    const isFinished = !isKeyLane(by, lane.hash) || frontOf(progress, slotOf(lane.hash)) <= cursor;
     return isFinished ? [] : [{ ...lane, offset: cursor, retry: undefined }];
   });
   const fronts = slotsIn(allSlots).map((slot) => Math.max(cursor, frontOf(progress, slot)));

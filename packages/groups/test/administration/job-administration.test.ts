@@ -14,10 +14,10 @@ const security = {
 const retry = { attempts: 2, dueAtMs: 5000, isPostponed: false };
 
 /** A member with two logs. In each, the offsets 0 and 1 wait, and 2 runs. */
-async function waiting({ takesNotes = true, hasShares = true } = {}) {
+async function waiting({ takesNotes = true, hasShares = true, progressFormat = 'record/1' } = {}) {
   const groups = await TestGroups.open(['orders/0', 'orders/1'], security);
   const { system, coordinator } = groups;
-  const member = groups.member({ progressFormat: 'record/1', takesNotes });
+  const member = groups.member({ progressFormat, takesNotes });
   const lanes = [0, 1, 2].map((offset) => ({ hash: offset, offset, retry: offset < 2 ? retry : undefined }));
   const progress = { ...encodeProgress({ front: 9, lanes }), front: 9n, sequence: 1 };
   const retryErrors = [{ offset: 0n, error: 'x'.repeat(9000) }];
@@ -32,7 +32,7 @@ async function waiting({ takesNotes = true, hasShares = true } = {}) {
     broker: { session: () => ({ read, close() {} }) as unknown as Session },
     principal: { kind: 'client', subject: 'node' },
     clock: system.clock,
-    hasShares: () => hasShares,
+    hasShares: (by) => hasShares && by !== 'key-or-record',
   });
   const { signal } = new AbortController();
   const as = (subject: string) => ({
@@ -92,6 +92,7 @@ test('refuses a job that does not wait', async () => {
 test.each([
   [{ takesNotes: false }, 'upgrade its SDK'],
   [{ hasShares: false }, '`commitlog cluster finalize`'],
+  [{ progressFormat: 'key-or-record/1' }, '`commitlog cluster finalize`'],
 ])('lists jobs, but refuses decisions with %o', async (release, message) => {
   const { list, decide } = await waiting(release);
   expect((await list()).jobs).toHaveLength(4);

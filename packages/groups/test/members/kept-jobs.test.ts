@@ -4,13 +4,13 @@ import { replayIdOf } from '../../src/members/replay-members.js';
 import { TestGroups } from '../groups.js';
 
 const byKey = { progressFormat: 'key/1', takesNotes: true, takesReplays: true };
-const job = { offset: 3, lane: 7 };
 
 /** A member that leaves while one job runs, in its log or in the replay of that log. */
-async function keeping({ isInReplay }: { readonly isInReplay: boolean }) {
+async function keeping({ isInReplay = false, abilities = byKey, lane = 7 }) {
+  const job = { offset: 3, lane };
   const groups = await TestGroups.open(['orders/0']);
   const { system, coordinator } = groups;
-  const member = groups.member(byKey);
+  const member = groups.member(abilities);
   const [source] = (await member.sync()).logs;
   const group = coordinator.parts.rounds.current('billing')!;
   const letters = await system.result(system.catalog.openDeadLetters(source!.logId));
@@ -53,10 +53,15 @@ test.each([
   expect(logs[0]!.jobs).toMatchObject({ busyLanes: [], notes: [{ outcome: { kind } }] });
 });
 
-test('tells the next owner of a log which lanes are busy in its replay', async () => {
-  const { groups } = await keeping({ isInReplay: true });
-  const { logs } = await groups.member(byKey).sync();
-  expect(logs[0]!.jobs).toMatchObject({ busyLanes: [BigInt(job.lane)] });
+test.each([
+  ['key/1', 7, [7n]],
+  ['key-or-record/1', 2 ** 47, [2n ** 47n]],
+  ['key-or-record/1', 3, []],
+])('tells the next owner of a log which keys are busy in its replay: %s, %i', async (progressFormat, lane, busy) => {
+  const abilities = { ...byKey, progressFormat };
+  const { groups } = await keeping({ isInReplay: true, abilities, lane });
+  const { logs } = await groups.member(abilities).sync();
+  expect(logs[0]!.jobs?.busyLanes ?? []).toEqual(busy);
 });
 
 test.each([

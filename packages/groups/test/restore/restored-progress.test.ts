@@ -16,6 +16,13 @@ it('counts no offset after the end of a shorter log as finished', () => {
   expect(progressBefore(2, { format, data }, start)).toBeUndefined();
 });
 
+it('keeps the lane of a key, but not that of a record, when the cursor has passed both', () => {
+  const lanes = [0, 2 ** 43].map((hash, offset) => ({ hash, offset, retry }));
+  const data = encodeProgress({ front: 20, lanes }).data.toString('base64');
+  const progress = progressBefore(10, { format: 'key-or-record/1', data }, start);
+  expect(decodedProgress({ ...start, progress }).lanes).toEqual([{ hash: 2 ** 43, offset: 2 }]);
+});
+
 it('keeps how far each share of a log has come', () => {
   const share = (slots: number, cursor: number): StoredShare => ({ slots, cursor, owner: 'a', epoch: 0, skipped: 0 });
   const progress = wholeProgress({ ...start, sharedFormat: format, shares: [share(0x00ff, 2), share(0xff00, 9)] });

@@ -1,5 +1,5 @@
 import type { Progress } from '@commitlog/api/client';
-import { allSlots, type groupsV1, type WaitReason } from '@commitlog/api/client';
+import { allSlots, type groupsV1, isKeyLane, type WaitReason } from '@commitlog/api/client';
 import type { RecordView } from '@commitlog/record';
 import { wantedOf } from '../../read/log-reading.js';
 import type { StoredBatch } from '../../read/stream.js';
@@ -147,7 +147,7 @@ export class LaneProcessor implements Processor {
   #isBusyElsewhere({ hash }: Lane): boolean {
     const { notes, partners } = this.#worker;
     if (notes.isBusy(hash)) return true;
-    if (partners.workers.size === 1 || this.#settings.by !== 'key') return false;
+    if (partners.workers.size === 1 || !isKeyLane(this.#settings.by, hash)) return false;
     return [...partners.workers].some(({ processor }) => processor.isRunning!(hash));
   }
 

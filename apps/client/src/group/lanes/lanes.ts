@@ -1,4 +1,14 @@
-import { frontOf, hasSlot, laneHashOf, lanesMax, type Progress, type Retry, slotOf } from '@commitlog/api/client';
+import {
+  frontOf,
+  hasSlot,
+  isKeyLane,
+  type LaneKind,
+  laneHashOf,
+  lanesMax,
+  type Progress,
+  type Retry,
+  slotOf,
+} from '@commitlog/api/client';
 import type { RecordView } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import type { BatchPlace } from '../../public/record.js';
@@ -12,13 +22,11 @@ import { WaitingRecord } from './waiting-record.js';
 
 /** As `Concurrency`, checked. */
 export interface LaneSettings {
-  readonly by: 'key' | 'record';
+  readonly by: Exclude<LaneKind, 'log'>;
   readonly running: number;
   /** `undefined`: {@link lanesMax}. */
   readonly unfinished: number | undefined;
   readonly isShared: boolean;
-  /** Whether the program has given only a number, and so may not expect the loss of order. */
-  readonly isImplied?: boolean;
 }
 
 export interface LanesComponents {
@@ -105,7 +113,7 @@ export class Lanes {
     this.front = Math.max(cursor, Math.min(progress.front, ...this.#formerFronts));
     for (const { hash, offset, retry, count = 1 } of progress.lanes) {
       const lane = this.#open(hash, offset);
-      const nextOffset = this.#settings.by === 'record' ? offset + 1 : frontOf(progress, slotOf(hash));
+      const nextOffset = isKeyLane(this.#settings.by, hash) ? frontOf(progress, slotOf(hash)) : offset + 1;
       lane.isLagging = true;
       lane.hasRetry = retry !== undefined;
       lane.isFailing = lane.hasRetry;
