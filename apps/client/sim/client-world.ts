@@ -186,6 +186,8 @@ export class ClientWorld implements GroupWorld {
         yield batch;
         offset = batch.nextOffset;
       }
+      // A node also reports the end when it has no batch to send.
+      from.onEnd(found.end);
       if (found.end === offset) await this.#process.hear(Promise.race([found.changed(), ended]));
     }
   }

@@ -47,7 +47,11 @@ export class LetterHistory {
   written({ value, headers }: RecordView, letterOffset: number): void {
     const record = `${value}`;
     const earlier = headers.find(({ key }) => key === earlierLetterHeader)?.value;
-    if (earlier !== undefined) this.#sometimes.reached('a letter failed in its replay');
+    if (earlier !== undefined) {
+      this.#sometimes.reached('a letter failed in its replay');
+      // The replay has passed the earlier letter, so nothing needs to supersede it any more.
+      this.#repeated.delete(record);
+    }
     const failed = earlier === undefined ? record : `the letter ${earlier} of ${record}`;
     const count = this.#counts.get(failed) ?? 0;
     this.#world.trace('letter', { failed });
