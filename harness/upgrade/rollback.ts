@@ -4,6 +4,7 @@ import type { ProcessCluster } from '../cluster/process-cluster.js';
 import { judge } from '../faults/judge.js';
 import { RecordedLoad } from '../faults/recorded-load.js';
 import { crashAndReplace } from './journal-crash.js';
+import { NumericConcurrency } from './numeric-concurrency.js';
 import type { BackedUpData } from './old-backup.js';
 import { currentRelease, protocolOf } from './release.js';
 import { replace, startAllWith, statusOf } from './replacement.js';
@@ -70,6 +71,8 @@ async function writeForOldRelease(cluster: ProcessCluster, release: string): Pro
   const data: BackedUpData[] = [await WorkerProgress.write(cluster, { name: 'rolled-back', ...back })];
   if (protocol >= protocolNumbers.groupShares)
     data.push(await SharedKeys.write(cluster, { name: 'rolled-back-shares', ...back }));
+  if (await NumericConcurrency.concerns(release))
+    data.push(await NumericConcurrency.write(cluster, release, 'rolled-back-numeric'));
   if (protocol >= protocolNumbers.transactions) {
     const transactions = await Transactions.write(cluster, { name: 'rolled-back-transfers', ...back });
     await transactions.open();

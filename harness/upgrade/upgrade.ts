@@ -14,6 +14,7 @@ import { GrownLog } from './grown-log.js';
 import { KeyedData } from './keyed-data.js';
 import { MixedGroup } from './mixed-group.js';
 import { NamedLogs } from './named-logs.js';
+import { NumericConcurrency } from './numeric-concurrency.js';
 import { type BackedUpData, backUp, requireRestored } from './old-backup.js';
 import { PartitionedLog } from './partitioned-log.js';
 import { Quotas } from './quotas.js';
@@ -173,6 +174,8 @@ async function underLoad(
   await group?.finish();
   await partitioned?.finish();
   for (const data of backedUp) await data.finish();
+  if (await NumericConcurrency.concerns(release))
+    await (await NumericConcurrency.write(cluster, release, 'numeric-final')).finish();
   // Of the old SDK's readers, none can read what comes now.
   for (const client of clients) await client.stop();
   let afterUpgrade = 'the old release serves again';
@@ -248,6 +251,8 @@ async function writeAndBackUp(
       await RestorePoints.write(cluster, release),
     );
   }
+  if (await NumericConcurrency.concerns(release))
+    backedUp.push(await NumericConcurrency.write(cluster, release, 'numeric'));
   if (server !== undefined) {
     say('the old release archives a log, and backs up to the bucket');
     bucket = await BucketData.write(cluster, release, server);
