@@ -136,7 +136,7 @@ class IterationProcessor<T> implements Processor {
    * there. The map is weak, because a loop need not acknowledge its records.
    */
   readonly #offsetsAfterDead = new WeakMap<LogRecord<unknown>, number>();
-  /** The replayed letter that came before a record. Its cursor is another one, and moves, too. */
+  /** The replayed letter that came before a record. It has a cursor of its own. */
   readonly #lettersBefore = new WeakMap<LogRecord<unknown>, ConsumedRecord<T>>();
   /** The newest record that the loop has got since the start or the last seek. */
   #last: LogRecord<unknown> | undefined;
@@ -159,7 +159,14 @@ class IterationProcessor<T> implements Processor {
       get signal() {
         return worker.contexts.signal;
       },
-      acknowledged: (record, nextOffset) => this.#acknowledged(record, nextOffset),
+      acknowledged: (record, nextOffset, earlierEnd) => {
+        if (!worker.isOver && worker.cursor < earlierEnd) throw ackOutOfOrder(worker.assigned.log, record);
+        this.#acknowledged(record, nextOffset);
+      },
+      acknowledgedAll: (record, nextOffset) => {
+        this.#lettersBefore.get(record)?.ackCumulative();
+        this.#acknowledged(record, nextOffset);
+      },
     };
     this.#attempts = attempts;
     this.#loop = loop;
@@ -204,7 +211,8 @@ class IterationProcessor<T> implements Processor {
     }
     if (this.#worker.letters.has(next.value)) return this.#withhold(next.value);
     try {
-      const record = new ConsumedRecord(next.value, this.#batch!, this.#codec, this.#owner);
+      const earlierEnd = this.#last === undefined ? this.#worker.cursor : this.#givenOffset;
+      const record = new ConsumedRecord(next.value, this.#batch!, this.#codec, this.#owner, earlierEnd);
       this.#taken = next.value.offset;
       // Calls of `next` may overlap.
       this.#call ??= this.#worker.beginCall(record.offset);
@@ -236,7 +244,6 @@ class IterationProcessor<T> implements Processor {
   }
 
   #acknowledged(record: LogRecord<unknown>, nextOffset: number): void {
-    this.#lettersBefore.get(record)?.ack();
     const worker = this.#worker;
     if (!worker.isOver) {
       worker.processed(this.#offsetsAfterDead.get(record) ?? nextOffset);
@@ -259,4 +266,9 @@ class IterationProcessor<T> implements Processor {
     else this.#offsetsAfterDead.set(this.#last, view.offset + 1);
     this.#loop.ready(this);
   }
+}
+
+function ackOutOfOrder(log: string, { offset }: LogRecord<unknown>): CommitlogError {
+  const message = `ack() of offset ${offset} of "${log}" would skip an earlier record that is not acknowledged. Acknowledge each record in order, or call ackCumulative() to include the earlier ones. To continue past failed records, use run(), which retries them`;
+  return new CommitlogError('INVALID_ARGUMENT', message, { offset });
 }

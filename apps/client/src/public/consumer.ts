@@ -302,8 +302,9 @@ export interface Consumer<T> extends AsyncIterable<ConsumedRecord<T>> {
   ): Promise<void>;
 
   /**
-   * Iterates over the records of all logs. Call `record.ack()` when a record is processed. Records
-   * that were not acknowledged come again after a restart. Leaving the loop closes the consumer.
+   * Iterates over the records of all logs. Call `record.ack()` for each record when it is
+   * processed, in the order of its log. Records that were not acknowledged come again after a
+   * restart. Leaving the loop closes the consumer.
    */
   [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord<T>, undefined>;
 
@@ -357,8 +358,10 @@ export interface FailedRecord {
 export interface RecordOwner {
   readonly log: string;
   readonly signal: AbortSignal;
+  /** @throws CommitlogError if the cursor is before `earlierEnd` */
+  acknowledged(record: LogRecord<unknown>, nextOffset: number, earlierEnd: number): void;
   /** This record and all before it are processed. */
-  acknowledged(record: LogRecord<unknown>, nextOffset: number): void;
+  acknowledgedAll(record: LogRecord<unknown>, nextOffset: number): void;
 }
 
 /** A record of a `for await` loop over a consumer. */
@@ -367,28 +370,36 @@ export class ConsumedRecord<T> extends LogRecord<T> {
   readonly log: string;
   readonly #owner: RecordOwner;
   readonly #nextOffset: number;
+  readonly #earlierEnd: number;
 
-  constructor(view: RecordView, place: BatchPlace, codec: Codec<T>, owner: RecordOwner) {
+  /** @param earlierEnd the cursor that acknowledges all earlier records of the loop */
+  constructor(view: RecordView, place: BatchPlace, codec: Codec<T>, owner: RecordOwner, earlierEnd: number) {
     super(view, place, codec);
     this.log = owner.log;
     this.#owner = owner;
     this.#nextOffset = view.offset + 1;
+    this.#earlierEnd = earlierEnd;
   }
 
-  /**
-   * Aborted when another process may have taken over the log. To give up the record, leave the
-   * loop: the `ack()` of a later record would include this one.
-   */
+  /** Aborted when another process may have taken over the log. */
   get signal(): AbortSignal {
     return this.#owner.signal;
   }
 
   /**
-   * Moves the cursor of the log after this record: it and all records before it are processed. The
-   * cursor is saved in the background. If the consumer has given up the log, the record comes
-   * again, and `on.error` or a process warning says so, once for the log.
+   * Marks this record as processed, and moves the cursor of its log after it. The cursor is saved
+   * in the background. If the consumer has given up the log, the record comes again, and `on.error`
+   * or a process warning says so, once for the log.
+   *
+   * @throws CommitlogError `INVALID_ARGUMENT` if an earlier record of the log is not acknowledged,
+   *   because the cursor would pass that one too. The call then has no effect
    */
   ack(): void {
-    this.#owner.acknowledged(this, this.#nextOffset);
+    this.#owner.acknowledged(this, this.#nextOffset, this.#earlierEnd);
+  }
+
+  /** As {@link ack}, but also acknowledges all earlier records of the same log. */
+  ackCumulative(): void {
+    this.#owner.acknowledgedAll(this, this.#nextOffset);
   }
 }

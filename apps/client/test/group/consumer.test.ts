@@ -876,7 +876,7 @@ test('a late ack moves the cursor over dead letters and trimmed records between 
   world.starts.set('orders', 5);
   world.put('orders', '"trimmed"', 'y', '"c"', 'z');
   await world.pass(1000);
-  records[1]!.ack();
+  for (const record of records.slice(0, 2)) record.ack();
   await world.pass(2000);
   expect(world.requests.at(-1)!.held).toMatchObject([{ skipped: 1n }]);
   expect(world.cursors.get('orders')).toBe(6);

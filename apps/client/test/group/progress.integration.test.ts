@@ -284,9 +284,10 @@ test('a log moves only after the handler of its replay has ended', async () => {
 });
 
 test.each([
-  ['includes the replayed letters before its record', 'milk', 1],
-  ['leaves out later letters', 'tea', undefined],
-])('ack() %s', async (_name, acknowledged, cursor) => {
+  ['ackCumulative', 'includes the replayed letters before its record', ['milk'], 1],
+  ['ackCumulative', 'leaves out later letters', ['tea'], undefined],
+  ['ack', 'leaves the letters before its record pending', ['tea', 'milk'], undefined],
+] as const)('%s() %s', async (method, _name, acknowledged, cursor) => {
   const world = worldWithReplay();
   const replay = world.assigned.pop()!;
   const records = world.consumer()[Symbol.asyncIterator]();
@@ -297,7 +298,7 @@ test.each([
   taken.push(await next());
   world.put('orders', 'milk');
   taken.push(await next());
-  taken.find(({ value }) => value === acknowledged)!.ack();
+  for (const wanted of acknowledged) taken.find(({ value }) => value === wanted)![method]();
   await world.pass(2000);
   expect(world.cursors.get('x.replay')).toBe(cursor);
 });
