@@ -18,7 +18,7 @@ const variants = [
     release: 'r'.repeat(53),
     texts: [
       'SEGMENT_MAX_BYTES, value: "134217728"',
-      'RETENTION_MAX_BYTES, value: "1099511627776"',
+      'RETENTION_MAX_BYTES, value: "1 TiB"',
       'RETENTION_MAX_AGE, value: "30 d"',
       'AUTO_CREATE, value: "false"',
       'TARGET_VOTERS, value: "3"',
@@ -67,6 +67,8 @@ const mistakes: Readonly<Record<string, RegExp>> = {
   'backup.enabled=true,backup.credentialsSecret=keys': /backup\.url is missing/,
   'backup.enabled=true,backup.url=s3://acme': /needs access to its bucket/,
   'backup.url=/backup/cluster': /does not match pattern/i,
+  "'settings.retention\\.max-age=6m'": /retention\.max-age/,
+  "'settings.new-log-retention\\.max-bytes=10'": /new-log-retention\.max-bytes/,
   'archive.url=s3://acme': /the archive needs access to its bucket/,
 };
 

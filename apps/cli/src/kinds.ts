@@ -1,4 +1,4 @@
-import { byteUnits, isWithoutUnit, parseQuantity, timeUnits, type Units } from '@commitlog/runtime';
+import { byteUnits, clearerUnit, isWithoutUnit, parseQuantity, timeUnits, type Units } from '@commitlog/runtime';
 import { InvalidArgumentError } from 'commander';
 
 /*
@@ -24,6 +24,15 @@ export function durationOrZero(text: string): number {
 /** A number of bytes, at least 1: `64KiB`, `1MB`. */
 export function bytes(text: string): number {
   return quantity(text, { units: byteUnits, min: 1, example: '64KiB' });
+}
+
+/** For an age or a size after which records are removed, whose unit must not be a guess. */
+export function withClearUnit<T>(units: Units, parse: (text: string) => T): (text: string) => T {
+  return (text) => {
+    const clearer = clearerUnit(text, units);
+    if (clearer !== undefined) throw new InvalidArgumentError(`Expected ${clearer}.`);
+    return parse(text);
+  };
 }
 
 /** Text that must not be empty. `"$NODE"` is empty if the variable is not set. */

@@ -11,7 +11,7 @@ kafka:
   firstNodePort: 31000
 settings:
   retention.max-age: 30 d
-  retention.max-bytes: 1099511627776
+  retention.max-bytes: 1 TiB
   segment.max-bytes: 134217728
   auto-create: false
   target-voters: 3

@@ -39,7 +39,16 @@ export type { Logger } from './logger.js';
 export { defaultContentType, isJson, mediaTypeOf } from './media-type.js';
 export type { Address, ByteStream, DatagramSocket, Datagrams, StreamListener, Streams } from './network.js';
 export { NewFiles } from './new-files.js';
-export { byteUnits, exactText, isWithoutUnit, parseQuantity, quantityText, timeUnits, type Units } from './quantity.js';
+export {
+  byteUnits,
+  clearerUnit,
+  exactText,
+  isWithoutUnit,
+  parseQuantity,
+  quantityText,
+  timeUnits,
+  type Units,
+} from './quantity.js';
 export { type Random, randomBelow } from './random.js';
 /** @internal */
 export { type Repetition, repeat } from './repeat.js';

@@ -8,6 +8,8 @@ export interface Units {
   readonly named: Readonly<Record<string, number>>;
   /** Other spellings, in lower case, each with the unit or the quantity that it stands for. */
   readonly spellings: Readonly<Record<string, string>>;
+  /** Usual retention limits, for messages. */
+  readonly examples: string;
 }
 
 export const timeUnits: Units = {
@@ -18,6 +20,7 @@ export const timeUnits: Units = {
     ...{ m: 'min', mins: 'min', minute: 'min', minutes: 'min', hr: 'h', hrs: 'h', hour: 'h', hours: 'h' },
     ...{ day: 'd', days: 'd', w: '7d', week: '7d', weeks: '7d' },
   },
+  examples: '30d or 12h',
 };
 
 /**
@@ -28,13 +31,14 @@ export const byteUnits: Units = {
   base: 'B',
   named: { B: 1, kB: 1e3, KiB: 2 ** 10, MB: 1e6, MiB: 2 ** 20, GB: 1e9, GiB: 2 ** 30, TB: 1e12, TiB: 2 ** 40 },
   spellings: { byte: 'B', bytes: 'B', ki: 'KiB', mi: 'MiB', gi: 'GiB', ti: 'TiB' },
+  examples: '10GiB or 500MB',
 };
 
 /** @returns the quantity in the base unit, or `undefined` if the text is not one */
 export function parseQuantity(text: string, units: Units): number | undefined {
   const written = text.trim();
   if (/^\d+(\.\d+)?$/.test(written)) return Number(written);
-  const parts = [...written.matchAll(/(\d+(?:\.\d+)?)\s*([A-Za-z]+)\s*/gy)];
+  const parts = partsOf(written);
   if (parts.length === 0 || parts.map(([part]) => part).join('') !== written) return undefined;
   let total = 0;
   for (const [, digits, unit] of parts) total += Number(digits) * (unitValue(unit!, units) ?? Number.NaN);
@@ -45,6 +49,25 @@ export function parseQuantity(text: string, units: Units): number | undefined {
 /** Whether the text is a number without a unit. */
 export function isWithoutUnit(text: string): boolean {
   return /^\s*\d+(\.\d+)?\s*$/.test(text);
+}
+
+/**
+ * The rule for an age or a size after which records are removed: its unit must not be a guess. A
+ * bare number may be meant as seconds, days or gigabytes. `6m` is six months in restic and borg, so
+ * `m` counts as minutes only after hours or before seconds, as in `1h30m`.
+ *
+ * @returns what an error should say that it expects; `undefined` if the unit is clear, or if the
+ *   text is no quantity at all
+ */
+export function clearerUnit(text: string, units: Units): string | undefined {
+  // Zero is the same in all units.
+  if (!parseQuantity(text, units)) return undefined;
+  if (isWithoutUnit(text)) return `a unit after the number, such as ${units.examples}`;
+  const written = partsOf(text.trim()).map(([, , unit]) => unit!);
+  const values = written.map((unit) => unitValue(unit, units));
+  const { h, s } = timeUnits.named;
+  const hasBareM = written.some((unit, at) => unit === 'm' && values[at - 1] !== h && values[at + 1] !== s);
+  return hasBareM ? 'min for minutes, or days such as 180d for months, because m can mean both' : undefined;
 }
 
 /** A quantity for people, in its largest fitting unit: `1 MiB`, `10.1 min`. */
@@ -71,6 +94,11 @@ export function sizeText(bytes: number): string {
 export function exactText(value: number, { base, named }: Units): string {
   const [name, unit] = Object.entries(named).findLast(([, each]) => value >= each && value % each === 0) ?? [base, 1];
   return `${value / unit}${name}`;
+}
+
+/** Each match has a number and its unit. */
+function partsOf(written: string): RegExpExecArray[] {
+  return [...written.matchAll(/(\d+(?:\.\d+)?)\s*([A-Za-z]+)\s*/gy)];
 }
 
 function unitValue(unit: string, units: Units): number | undefined {

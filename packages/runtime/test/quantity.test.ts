@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { byteUnits, parseQuantity, quantityText, sizeText, timeUnits } from '../src/quantity.js';
+import { byteUnits, clearerUnit, parseQuantity, quantityText, sizeText, timeUnits } from '../src/quantity.js';
 
 const hour = 3_600_000;
 
@@ -29,6 +29,23 @@ it.each([
 it.each(['', '-1', '1 M', '10M', '1h 30', 'h', '1,5 h', '10 constructor', 'always'])('does not read %j', (text) => {
   expect(parseQuantity(text, timeUnits)).toBeUndefined();
   expect(parseQuantity(text, byteUnits)).toBeUndefined();
+});
+
+it.each(['6min', '180d', '1h30m', '1 h 30 m', '5m30s', '1d1h1m', '6ms', '0', 'soon'])(
+  'needs no clearer unit for the age %j',
+  (text) => {
+    expect(clearerUnit(text, timeUnits)).toBeUndefined();
+  },
+);
+
+it.each(['6m', ' 6 m ', '1.5m', '1d6m', '6m15d', '5m7d3h', '1w2m'])('finds the m in %j unclear', (text) => {
+  expect(clearerUnit(text, timeUnits)).toContain('min for minutes');
+});
+
+it('asks for a unit after a bare number', () => {
+  expect(clearerUnit('604800', timeUnits)).toBe('a unit after the number, such as 30d or 12h');
+  expect(clearerUnit(' 1.5 ', byteUnits)).toBe('a unit after the number, such as 10GiB or 500MB');
+  expect(clearerUnit('500mb', byteUnits)).toBeUndefined();
 });
 
 it('writes quantities in the unit that fits', () => {

@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import { isWithoutUnit, parseQuantity, quantityText, timeUnits } from '@commitlog/runtime';
+import { byteUnits, clearerUnit, isWithoutUnit, parseQuantity, quantityText, timeUnits } from '@commitlog/runtime';
 import type * as z from 'zod';
 import { contradictions } from './contradictions.js';
 import { invisibleCauses } from './invisible-characters.js';
@@ -81,13 +81,16 @@ export function resolveConfiguration(sources: ConfigurationSources): ResolvedCon
   const problems: ConfigurationProblem[] = found.flatMap(({ misplaced }) => misplaced);
   const written = merge(found);
   const values: Partial<Record<SettingPath, unknown>> = {};
-  for (const [path, { value, spelling, origin }] of written) {
+  for (const [path, each] of written) {
+    const { value, spelling, origin } = each;
     const { kind } = settings[path];
     const form = formOf(kind);
     const isText = form === 'text' || form === 'path';
     const parsed = kind.safeParse(isText ? (spelling ?? value) : value);
     const home = form === 'path' && parsed.success ? inHome(parsed.data as string, environment.HOME) : undefined;
-    if (!parsed.success)
+    const clearer = clearerUnitOf(path, each);
+    if (clearer !== undefined) problems.push({ path, value, origin, expected: clearer });
+    else if (!parsed.success)
       problems.push({ path, value: withoutSecret(value, form), origin, expected: expectedBy(parsed.error) });
     else if (home === null) problems.push({ path, value, origin, expected: 'a whole path, because HOME is not set' });
     else values[path] = home ?? parsed.data;
@@ -116,6 +119,15 @@ function merge(sources: readonly Source[]): Map<SettingPath, Written> {
     else if (value !== undefined) merged.set(path, { value, origin: 'default' });
   }
   return merged;
+}
+
+/** In a program, a number is clear if the name of the setting has its unit: `max-bytes`. */
+function clearerUnitOf(path: SettingPath, written: Written): string | undefined {
+  const { kind, removesRecords }: Setting<unknown> = settings[path];
+  if (!removesRecords) return undefined;
+  if (formOf(kind) === 'duration') return clearerUnit(String(written.value), timeUnits);
+  const isComputed = written.origin === 'the program' && typeof written.value === 'number';
+  return isComputed ? undefined : clearerUnit(String(written.value), byteUnits);
 }
 
 function withoutSecret(value: unknown, form: Form | undefined): unknown {

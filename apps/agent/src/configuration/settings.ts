@@ -29,6 +29,8 @@ export interface Setting<T> {
   readonly what: string;
   /** The default as text. Without one, a setting that is not given has no value. */
   readonly default?: string;
+  /** Whether it limits the records that a log keeps, so that its unit must be clear. */
+  readonly removesRecords?: true;
 }
 
 /** A setting that always has a value. */
@@ -290,18 +292,22 @@ export const settings: Settings = {
   },
   'retention.max-bytes': {
     kind: bytes(2 ** 20, 1024 * tebibyte),
+    removesRecords: true,
     what: 'size of the log "default" above which its oldest records are deleted; unlimited if not set',
   },
   'retention.max-age': {
     kind: duration(1000, 36_600 * day),
+    removesRecords: true,
     what: 'age after which records of the log "default" are deleted; unlimited if not set',
   },
   'new-log-retention.max-bytes': {
     kind: bytes(2 ** 20, 1024 * tebibyte),
+    removesRecords: true,
     what: 'size limit of a new log or partition whose creator gives no retention; unlimited if not set; the same on all nodes',
   },
   'new-log-retention.max-age': {
     kind: duration(1000, 36_600 * day),
+    removesRecords: true,
     what: 'age limit of a new log whose creator gives no retention; unlimited if not set; the same on all nodes',
   },
   'small-log.max-bytes': {

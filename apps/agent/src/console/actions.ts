@@ -1,7 +1,7 @@
 import { archiveAgeSyntax, parseArchiveAge, requireLogName } from '@commitlog/api';
 import type { LogSettings } from '@commitlog/broker';
 import type { ActionResults } from '@commitlog/console';
-import { byteUnits, parseQuantity, timeUnits, type Units } from '@commitlog/runtime';
+import { byteUnits, clearerUnit, parseQuantity, timeUnits, type Units } from '@commitlog/runtime';
 import { appendRecord } from './append.js';
 import { requestRuns } from './compaction.js';
 import { deleteGroup, resetGroup } from './cursors.js';
@@ -94,6 +94,7 @@ function settingsOf(parameters: Parameters, before?: LogSettings): Partial<LogSe
 }
 
 function archiveOf(age: string): NonNullable<LogSettings['archive']> {
+  requireClearUnit('archive-after', age, timeUnits);
   const afterMs = parseArchiveAge(age);
   if (afterMs !== undefined) return afterMs === 'off' ? {} : { afterMs };
   throw invalid('archive-after', `expected ${archiveAgeSyntax}, got "${age.slice(0, 100)}"`);
@@ -103,8 +104,13 @@ function archiveOf(age: string): NonNullable<LogSettings['archive']> {
 function limitOf(parameters: Parameters, name: string, units: Units): number | undefined {
   const text = parameters[name];
   if (text === undefined || text === 'unlimited') return undefined;
+  requireClearUnit(name, text, units);
   const value = parseQuantity(text, units);
   if (value !== undefined && Number.isSafeInteger(value) && value > 0) return value;
-  const examples = units === timeUnits ? '30d or 12h' : '10GiB or 500MB';
-  throw invalid(name, `expected ${examples}, or unlimited, got "${text.slice(0, 100)}"`);
+  throw invalid(name, `expected ${units.examples}, or unlimited, got "${text.slice(0, 100)}"`);
+}
+
+function requireClearUnit(name: string, text: string, units: Units): void {
+  const clearer = clearerUnit(text, units);
+  if (clearer !== undefined) throw invalid(name, `expected ${clearer}, got "${text.slice(0, 100)}"`);
 }

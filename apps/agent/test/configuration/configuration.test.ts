@@ -59,15 +59,31 @@ describe('resolveConfiguration', () => {
   });
 
   it('shows a duration or size with its unit, and warns of a duration without one', () => {
-    const file = yaml('retention:\n  max-age: 604800\n  max-bytes: 1073741824\n');
+    const file = yaml('segment:\n  max-age: 604800\n  max-bytes: 1073741824\n');
     const { configuration, shown, warnings } = resolveConfiguration({ flags: insecure, file });
-    expect(configuration['retention.max-age']).toBe(604_800);
-    expect(shown).toContainEqual({ path: 'retention.max-age', value: '604800 ms', origin: 'agent.yaml:2' });
-    expect(shown).toContainEqual({ path: 'retention.max-bytes', value: '1073741824 B', origin: 'agent.yaml:3' });
+    expect(configuration['segment.max-age']).toBe(604_800);
+    expect(shown).toContainEqual({ path: 'segment.max-age', value: '604800 ms', origin: 'agent.yaml:2' });
+    expect(shown).toContainEqual({ path: 'segment.max-bytes', value: '1073741824 B', origin: 'agent.yaml:3' });
     expect(warnings).toEqual([
-      'retention.max-age (agent.yaml:2) has no unit: 604800 is taken as milliseconds, which is 10.1 min. Write the unit',
+      'segment.max-age (agent.yaml:2) has no unit: 604800 is taken as milliseconds, which is 10.1 min. Write the unit',
     ]);
     expect(resolveConfiguration({ flags: insecure }).warnings).toEqual([]);
+  });
+
+  it.each([
+    [{ flags: [...insecure, '--retention-max-age', '6m'] }, 'min for minutes'],
+    [{ environment: { COMMITLOG_NEW_LOG_RETENTION_MAX_AGE: '604800' } }, 'a unit after the number, such as 30d'],
+    [{ environment: { COMMITLOG_RETENTION_MAX_BYTES: '10' } }, 'a unit after the number, such as 10GiB'],
+    [{ file: yaml('new-log-retention:\n  max-bytes: 50000000\n') }, 'a unit after the number, such as 10GiB'],
+    [{ settings: { 'retention.max-age': 604_800 } }, 'a unit after the number, such as 30d'],
+  ])('refuses a retention limit without a clear unit: %j', (sources, expected) => {
+    expect(() => resolveConfiguration({ flags: insecure, ...sources })).toThrow(`expected ${expected}`);
+  });
+
+  it('takes a number of bytes from a program as a retention limit', () => {
+    const settings = { 'retention.max-bytes': 2 ** 30, 'retention.max-age': '1h30m' };
+    const { configuration } = resolveConfiguration({ flags: insecure, settings });
+    expect(configuration).toMatchObject({ 'retention.max-bytes': 2 ** 30, 'retention.max-age': 5_400_000 });
   });
 });
 

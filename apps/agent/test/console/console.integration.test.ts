@@ -129,6 +129,9 @@ it('the console shows and changes the logs of a running server', async () => {
   await Promise.all(['retention=60d', 'max-bytes=2GiB'].map((limit) => act(`change-log?log=orders&${limit}`)));
   expect(await get('log?log=orders')).toMatchObject({ settings: { retention: '60d', maxBytes: '2GiB' } });
   expect(await act('change-log?log=orders&retention=soon')).toMatch('400 retention: expected 30d or 12h');
+  for (const unclear of ['retention=7', 'retention=6m', 'max-bytes=10', 'archive-after=6m'])
+    expect(await act(`change-log?log=orders&${unclear}`)).toMatch(/^400 .*expected (a unit|min for minutes)/);
+  expect(await act('create-log?log=brief&ttl=6m')).toMatch('400 ttl: expected min for minutes');
   expect(await act('reset-group?group=mailer&log=chat/42&to=1')).toEqual({ logs: [{ log: 'chat/42', to: 1 }] });
   expect(await get('groups')).toEqual({
     groups: [{ name: 'mailer', members: 0, logs: 1, lag: 1, unfinished: 1 }],

@@ -11,17 +11,16 @@ import type {
   PartitionHash,
 } from '@commitlog/client';
 import { tombstoneMsDefault } from '@commitlog/record';
-import { exactText, mapAtOnce, timeUnits } from '@commitlog/runtime';
+import { byteUnits, exactText, mapAtOnce, timeUnits } from '@commitlog/runtime';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { placementsOf } from '../cluster/placements.js';
 import { confirmName } from '../confirmation.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
 import { CommandError } from '../errors.js';
 import type { Invocation } from '../invocation.js';
-import { bytes, duration, durationOrZero, integer, nonEmpty } from '../kinds.js';
+import { bytes, duration, durationOrZero, integer, nonEmpty, withClearUnit } from '../kinds.js';
 import { withChange, withClient, withRequests } from '../log-client.js';
 import { deletedSources, findPartitioned, folded, largestFirst, listLogs, withSummedSizes } from '../log-lists.js';
-import { warnOfMissingUnit } from '../missing-unit.js';
 import { awaitChange } from '../pause.js';
 import type { CompactionOfLog } from '../presentation/compaction.js';
 import { described, forksText, kept, logTable, partitionTable, shown } from '../presentation/log-descriptions.js';
@@ -82,7 +81,7 @@ export function logsCommands(parent: Command, invocation: Invocation): void {
     minAge: ' (default: 0)',
     tombstoneAge: ` (default: ${exactText(tombstoneMsDefault, timeUnits)})`,
   };
-  warnOfMissingUnit(withSettings(parent.command('create'), defaults, invocation), 'ttl', invocation)
+  withSettings(parent.command('create'), defaults)
     .description('create a log; succeeds if it exists with the same settings')
     .argument('<name>', 'name of the log; it may have parts, such as shops/orders', nonEmpty)
     .addOption(
@@ -96,7 +95,11 @@ export function logsCommands(parent: Command, invocation: Invocation): void {
       'MIME type of the values, for HTTP clients; with application/json, the log accepts only JSON (default: application/octet-stream)',
       nonEmpty,
     )
-    .option('--ttl <time>', 'delete the log after this time without appends and HTTP reads', duration)
+    .option(
+      '--ttl <time>',
+      'delete the log after this time without appends and HTTP reads',
+      withClearUnit(timeUnits, duration),
+    )
     .addOption(
       new Option(
         '--partitions <number>',
@@ -203,11 +206,13 @@ Examples:
         });
       }),
     );
-  withSettings(
-    parent.command('change'),
-    { replicas: '', limit: ', or unlimited', archive: ', or off', minAge: '', tombstoneAge: '' },
-    invocation,
-  )
+  withSettings(parent.command('change'), {
+    replicas: '',
+    limit: ', or unlimited',
+    archive: ', or off',
+    minAge: '',
+    tombstoneAge: '',
+  })
     .description('change the given settings of a log, and keep the others')
     .argument('<name>', 'name of the log', nonEmpty)
     .option('--compact', 'keep only the newest record of each key from now on; asks first, and cannot be undone')
@@ -355,32 +360,37 @@ async function createPartitions(
 function withSettings(
   command: Command,
   defaults: Readonly<Record<'replicas' | 'limit' | 'archive' | 'minAge' | 'tombstoneAge', string>>,
-  invocation: Invocation,
 ): Command {
-  for (const option of ['retention', 'archive-after', 'min-age', 'tombstone-age'])
-    warnOfMissingUnit(command, option, invocation);
   return withConnection(command)
     .option(
       '--replicas <number>',
       `number of nodes that store the log (choices: 1, 3, 5${defaults.replicas})`,
       replicas,
     )
-    .option('--retention <age>', `maximum age of a record, such as 30d${defaults.limit}`, limit(duration))
+    .option(
+      '--retention <age>',
+      `maximum age of a record, such as 30d${defaults.limit}`,
+      withClearUnit(timeUnits, limit(duration)),
+    )
     .option(
       '--max-bytes <size>',
       `maximum size of the log on each node, together with its archive${defaults.limit}`,
-      limit(bytes),
+      withClearUnit(byteUnits, limit(bytes)),
     )
     .option(
       '--archive-after <age>',
       `move records to the nodes' bucket at this age, such as 2d${defaults.archive}`,
-      archiveAge,
+      withClearUnit(timeUnits, archiveAge),
     )
-    .option('--min-age <age>', `a compacted log keeps each record at least this long${defaults.minAge}`, durationOrZero)
+    .option(
+      '--min-age <age>',
+      `a compacted log keeps each record at least this long${defaults.minAge}`,
+      withClearUnit(timeUnits, durationOrZero),
+    )
     .option(
       '--tombstone-age <age>',
       `a compacted log keeps the record that deletes a key at least this long${defaults.tombstoneAge}`,
-      durationOrZero,
+      withClearUnit(timeUnits, durationOrZero),
     );
 }
 

@@ -105,9 +105,21 @@ it('a log has the type and the time to live that its creator has chosen', async 
   });
 });
 
+it.each([
+  ['create', '--retention', '6m', 'min for minutes'],
+  ['create', '--ttl', '6m', 'min for minutes'],
+  ['create', '--archive-after', '6m', 'min for minutes'],
+  ['change', '--retention', '604800', 'a unit after the number'],
+  ['change', '--max-bytes', '10', 'a unit after the number'],
+  ['change', '--min-age', '7', 'a unit after the number'],
+  ['change', '--tombstone-age', '1m', 'min for minutes'],
+])('log %s refuses %s %s, whose unit is unclear', async (verb, option, value, expected) => {
+  const err = expect.stringContaining(`Expected ${expected}`);
+  expect(await run(['log', verb, 'unclear', option, value])).toMatchObject({ status: 2, err });
+});
+
 it('warns of times without a unit, which many programs count in seconds', async () => {
   for (const [args, about] of [
-    [['log', 'create', 'brief', '--retention', '604800'], '--retention has no unit: 604800 .* about 10 min'],
     [['token', 'create', '--log', 'brief', '--allow', 'consume', '--ttl', '3600'], '--ttl .* about 3\\.6 s'],
     [['cluster', 'status', '--wait', '100'], '--wait .* about 100 ms'],
   ] as const) {

@@ -5,7 +5,7 @@ import { isLogName, logNameProblem, logsV1, type PartitionHash } from '@commitlo
 import { settingsIgnored } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
-import { msOf } from '../public/duration.js';
+import { ageMsOf } from '../public/duration.js';
 import type {
   CompactionRun,
   CompactionStatus,
@@ -68,7 +68,7 @@ function wireRetention(retention: LogSettings['retention']): logsV1.Retention | 
   }
   const {
     maxAge,
-    maxAgeMs = maxAge === undefined ? undefined : msOf('retention.maxAge', maxAge),
+    maxAgeMs = maxAge === undefined ? undefined : ageMsOf('retention.maxAge', maxAge),
     maxBytes,
   } = retention;
   return {
@@ -84,7 +84,7 @@ function wireCompaction(compact: LogSettings['compact']): logsV1.Compaction | un
     throw invalid(`compact: expected true, or an object such as { minAge: '1h' }, got ${inspect(compact)}`);
   }
   const { minAge, minAgeMs, tombstoneAge, tombstoneMs } = compact;
-  const timeOf = (name: string, text: string | undefined) => (text === undefined ? text : msOf(name, text));
+  const timeOf = (name: string, text: string | undefined) => (text === undefined ? text : ageMsOf(name, text));
   return {
     minAgeMs: wireLimit('compact.minAgeMs', timeOf('compact.minAge', minAge) ?? minAgeMs, 0),
     tombstoneMs: wireLimit('compact.tombstoneMs', timeOf('compact.tombstoneAge', tombstoneAge) ?? tombstoneMs, 0),
@@ -98,7 +98,9 @@ function wireArchive(archive: LogSettings['archive']): logsV1.Archive | undefine
     throw invalid(`archive: expected false, or an object such as { after: '2d' }, got ${inspect(archive)}`);
   }
   const { after, afterMs } = archive;
-  return { afterMs: wireLimit('archive.afterMs', after === undefined ? afterMs : msOf('archive.after', after), 1000) };
+  return {
+    afterMs: wireLimit('archive.afterMs', after === undefined ? afterMs : ageMsOf('archive.after', after), 1000),
+  };
 }
 
 function wireLimit(name: string, value: number | undefined, min: number): bigint | undefined {

@@ -6,7 +6,7 @@ import type { LogScope } from '../connection/log-scope.js';
 import { settingsIgnored } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
-import { msOf } from '../public/duration.js';
+import { ageMsOf, msOf } from '../public/duration.js';
 import type {
   AdoptOptions,
   CompactedLog,
@@ -83,7 +83,7 @@ export class LogsClient implements Logs {
     const { contentType, ttl, partitions, hash } = settings;
     if (partitions !== undefined) return await this.#createPartitioned(name, partitions, settings);
     if (hash !== undefined) throw invalid('hash: expected it only together with `partitions`');
-    const ttlMs = ttl === undefined ? undefined : BigInt(msOf('ttl', ttl));
+    const ttlMs = ttl === undefined ? undefined : BigInt(ageMsOf('ttl', ttl));
     const request = { log: named(name), ...wireSettings(settings), contentType, ttlMs, force: settings.force };
     const { log } = await this.#call((client, how) => client.createLog(request, how));
     if (log?.contentType === undefined && (contentType !== undefined || ttl !== undefined)) {

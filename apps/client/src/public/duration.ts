@@ -1,12 +1,15 @@
 import { inspect } from 'node:util';
-import { isWithoutUnit, parseQuantity, timeUnits } from '@commitlog/runtime';
+import { clearerUnit, isWithoutUnit, parseQuantity, timeUnits } from '@commitlog/runtime';
 import { invalid } from '../failures.js';
 import { requireAtMostOne, requireWithin } from './options.js';
 
 type Amount = `${number}${'ms' | 's' | 'm' | 'min' | 'h' | 'd' | 'w'}`;
 type AmountInWords = `${number} ${'second' | 'minute' | 'hour' | 'day' | 'week'}${'' | 's'}`;
 
-/** A duration, such as `30d`, `1h30m` or `7 days`. */
+/**
+ * A duration, such as `30d`, `1h30m` or `7 days`. The settings of a log refuse `6m`, which could
+ * mean months: write `6min` or `180d`.
+ */
 export type Duration = Amount | `${Amount}${Amount}` | AmountInWords;
 
 /** The longest delay of a timer in Node.js: almost 25 days. */
@@ -23,6 +26,13 @@ export function msOf(name: string, text: string): number {
   const ms = typeof text === 'string' && !isWithoutUnit(text) ? parseQuantity(text, timeUnits) : undefined;
   if (ms !== undefined && Number.isFinite(ms)) return ms;
   throw invalid(`${name}: expected a duration such as '30d' or '12h', got ${inspect(text)}`);
+}
+
+/** As {@link msOf}, for an age after which records are removed. Its unit must not be a guess. */
+export function ageMsOf(name: string, text: string): number {
+  const clearer = clearerUnit(String(text), timeUnits);
+  if (clearer !== undefined) throw invalid(`${name}: expected ${clearer}, got ${inspect(text)}`);
+  return msOf(name, text);
 }
 
 /** As {@link msOf}, for a setting with a range. */

@@ -20,7 +20,11 @@ test('an older server gets a clear error', async () => {
 
 test.each<[string, unknown, string]>([
   ['a number of replicas', { replicas: 2 }, 'replicas: expected 1, 3 or 5, got 2'],
-  ['an age without a unit', { retention: { maxAge: '30' } }, "expected a duration such as '30d'"],
+  ['an age without a unit', { retention: { maxAge: '30' } }, 'retention.maxAge: expected a unit'],
+  ['an age with a bare m', { retention: { maxAge: '6m' } }, 'retention.maxAge: expected min for minutes'],
+  ['a time to live', { ttl: '6m' }, 'ttl: expected min for minutes'],
+  ['an age of tombstones', { compact: { tombstoneAge: '1m' } }, 'compact.tombstoneAge: expected min for minutes'],
+  ['a unit for the archive', { archive: { after: '6m' } }, 'archive.after: expected min for minutes'],
   ['a retention', { retention: '30d' }, "retention: expected an object such as { maxAge: '30d' }, got '30d'"],
   ['a limit', { retention: { age: '30d' } }, 'retention has no option "age"'],
   ['an archive', { archive: true }, "archive: expected false, or an object such as { after: '2d' }"],
