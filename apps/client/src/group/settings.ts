@@ -98,7 +98,7 @@ export function checkedSettings<T>(settings: ConsumerOptions<T>, defaultCodec: C
 
 function lanesOf(concurrency: NonNullable<ConsumerOptions<unknown>['concurrency']>): LaneSettings | undefined {
   if (concurrency === 'key') return lanesOf({ by: 'key' });
-  if (typeof concurrency !== 'object' || concurrency === null) {
+  if (typeof concurrency === 'number' || !isPlain(concurrency)) {
     requireWithin('concurrency', concurrency, 1, lanesMax);
     return concurrency === 1 ? undefined : lanesOf({ running: concurrency });
   }

@@ -16,8 +16,8 @@ export type Duration = Amount | `${Amount}${Amount}` | AmountInWords;
 const timerMsMax = 2 ** 31 - 1;
 
 /**
- * Reads a duration as the command line and the nodes do, but requires a unit: `maxAge: '30'` must
- * not remove all records after 30 ms.
+ * Reads a duration as the command line and the nodes do, but requires a unit: `delay: '30'` must
+ * not mean 30 ms.
  *
  * @param name of the setting, for the message
  * @throws CommitlogError `INVALID_ARGUMENT`

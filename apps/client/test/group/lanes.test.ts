@@ -393,6 +393,7 @@ test('close() waits for a cluster that is only slow', async () => {
 
 test.each([
   { concurrency: { by: 'partition' } },
+  { concurrency: [] },
   { concurrency: { by: 'key', running: 20, unfinished: 10 } },
   { maxHandlers: 0 },
   { delayMs: '1h' },
