@@ -13,6 +13,7 @@
  *   default, that collection delays the start of the node.
  * - No extra collections to shrink the heap of an idle process. They discard much of the optimized
  *   code, so the node would be slow for seconds after each pause.
+ * - The function `gc`, for dead-buffers.ts.
  */
 export const engineOptions: readonly string[] = [
   '--max-semi-space-size=4',
@@ -21,6 +22,7 @@ export const engineOptions: readonly string[] = [
   ...(process.versions.node.startsWith('26.') ? ['--external-memory-accounted-in-global-limit'] : []),
   '--initial-old-space-size=64',
   '--no-memory-reducer',
+  '--expose-gc',
 ];
 
 /**

@@ -7,6 +7,7 @@ import { run } from '../command.js';
 import type { Configuration } from '../configuration/settings.js';
 import { startProblem } from '../start-problem.js';
 import { agentOf, version } from './create-agent.js';
+import { collectDeadBuffers } from './dead-buffers.js';
 import { endProcess, endProcessNow } from './end-process.js';
 import { openLogOutput } from './log-output.js';
 
@@ -64,6 +65,7 @@ async function serve(configuration: Configuration, warnings: readonly string[]):
   for (const warning of warnings) logger.warn({}, `configuration: ${warning}`);
   // It uses the processor's instructions for checksums, which the zlib of Node.js does not on x64.
   useCrc32(crc32);
+  collectDeadBuffers();
   const { promise: end, resolve: ended } = Promise.withResolvers<number>();
   const agent = agentOf(configuration, { logger, onFailed: () => ended(1) });
   const stopped = new Set<string>();
