@@ -70,7 +70,8 @@ export async function javaProgram(source: string, classPath?: string): Promise<s
 
 /** The libraries for Node.js are development dependencies. */
 export async function nodeProgram(name: string): Promise<string[]> {
-  return [process.execPath, '--import', import.meta.resolve('tsx'), pathOf(`programs/${name}-main.ts`)];
+  // With the hooks for CommonJS, the modules that @platformatic/kafka requires would load twice.
+  return [process.execPath, '--import', import.meta.resolve('tsx/esm'), pathOf(`programs/${name}-main.ts`)];
 }
 
 /** @param requirements the file that lists the packages that the script can import */
@@ -78,12 +79,14 @@ export async function pythonProgram(
   script: string,
   requirements = pathOf('programs/requirements.txt'),
 ): Promise<string[]> {
+  // `.python-version` chooses it only within the repository, and programs also run elsewhere.
+  const python = (await runTool(['python3', '-c', 'import sys; print(sys.executable)'], pathOf('programs'))).trim();
   // Native modules fit only one version of Python.
-  const key = hashOf(await runTool(['python3', '--version']), await readFile(requirements, 'utf8'));
+  const key = hashOf(await runTool([python, '--version']), await readFile(requirements, 'utf8'));
   const packages = await cached(`tools/kafka-python-${key}`, 'installing the clients for Python', async (directory) => {
-    await runTool(['python3', '-m', 'pip', 'install', '--quiet', '--target', directory, '-r', requirements]);
+    await runTool([python, '-m', 'pip', 'install', '--quiet', '--target', directory, '-r', requirements]);
   });
-  return ['env', `PYTHONPATH=${packages}`, 'python3', '-B', '-u', script];
+  return ['env', `PYTHONPATH=${packages}`, python, '-B', '-u', script];
 }
 
 /**
