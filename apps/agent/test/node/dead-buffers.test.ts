@@ -3,7 +3,7 @@ import { deadBufferCheck } from '../../src/node/dead-buffers.js';
 
 const mebibyte = 1024 * 1024;
 
-/** The sizes of all buffers, in MiB, at which a full collection begins. It leaves `live` of them. */
+/** The sizes of all buffers, in MiB, at which a full collection begins. It leaves `live`. */
 function collectedAt(sizes: number[], { heap = 30, live = 0 } = {}): number[] {
   const collected: number[] = [];
   let size = 10;
