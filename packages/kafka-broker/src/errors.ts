@@ -54,6 +54,15 @@ export function readErrorOf(error: unknown): KafkaError {
   return new KafkaError(isPassing ? 'NOT_LEADER_OR_FOLLOWER' : code, message);
 }
 
+/**
+ * As {@link kafkaErrorOf}, for appends. kafkajs repeats all batches of a request after a retriable
+ * code, so an error that only an operator can end must not have one.
+ */
+export function appendErrorOf(error: unknown): KafkaError {
+  const isLasting = error instanceof ApiError && error.metadata.problem === 'deleted-partition';
+  return isLasting ? new KafkaError('POLICY_VIOLATION', error.message) : kafkaErrorOf(error);
+}
+
 /** A small compressed batch can have millions of records. This is librdkafka's default limit. */
 const recordErrorsMax = 10_000;
 

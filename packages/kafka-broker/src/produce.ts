@@ -1,5 +1,6 @@
 import type { Features } from '@commitlog/api/peer';
 import {
+  type DecompressionQuota,
   type FromKafkaOptions,
   fromKafkaBatch,
   type Handlers,
@@ -10,9 +11,9 @@ import {
   type ResponseOf,
   sequenceNumberOf,
 } from '@commitlog/kafka';
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, sleep } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
-import { kafkaErrorOf, recordErrorsOf } from './errors.js';
+import { appendErrorOf, recordErrorsOf } from './errors.js';
 import { type Admitted, FailedBatches } from './failed-batches.js';
 import { Pace } from './pace.js';
 import { recordRulesOf } from './topic-settings.js';
@@ -148,6 +149,7 @@ class ProduceRequests {
         const logs = topic instanceof KafkaError ? [] : topic.logs;
         const batches: QueuedBatch[] = [];
         for (const { index, records } of partitionData) {
+          if (context.quota.isUsedUp) await this.#renew(context.quota);
           if (!pace.tryNext()) await pace.next();
           // A new string would be hashed again for each batch.
           const partition = logs.length > 1 && index in logs ? logs[index]! : `${name}/${index}`;
@@ -161,6 +163,17 @@ class ProduceRequests {
       appends.end();
     }
     return { topics, settled: appends.settled };
+  }
+
+  /**
+   * A small request can decompress to gigabytes, so it is converted in portions. Refusing the rest
+   * would not do: kafkajs repeats the whole request, and would store the first portion each time.
+   */
+  async #renew(quota: DecompressionQuota): Promise<void> {
+    await sleep(0, this.#with.clock);
+    await this.#client.session.readyForAppends();
+    this.#client.caller.signal.throwIfAborted();
+    quota.renew();
   }
 
   /** Passes the batch to the session before it returns. Sets its answer. */
@@ -199,7 +212,7 @@ class ProduceRequests {
       observe();
       queued.answer = usesLogAppendTime ? { index, baseOffset, logAppendTimeMs: appendTime } : { index, baseOffset };
     } catch (cause) {
-      const error = kafkaErrorOf(cause);
+      const error = appendErrorOf(cause);
       fail(queued, error);
       observe(error);
       // Java's producer starts again only if it learns the start of the log.

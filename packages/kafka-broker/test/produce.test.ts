@@ -27,7 +27,7 @@ function connection() {
     stampBatch(batch, { index: 1, term: 1, baseOffset: 0, appendTime: 1 });
     const partitionData = [{ index: 0, records: toKafkaBatches(batch).records[0] }];
     const request = { timeoutMs, topicData: [{ name: 'orders', partitionData }] } as unknown as RequestOf<'Produce'>;
-    void Promise.resolve(Produce!(request, {} as RequestContext)).then(({ responses }) =>
+    void Promise.resolve(Produce!(request, { quota: { isUsedUp: false } } as RequestContext)).then(({ responses }) =>
       outcomes.push(responses![0]!.partitionResponses![0]!.errorCode ?? 'stored'),
     );
     await settle();

@@ -90,7 +90,7 @@ function nodeWith({ denied = [] as string[], isUpgraded = true } = {}) {
     const makers = [transactionHandlers, transactionAdministrationHandlers, groupMemberHandlers, groupOffsetHandlers];
     const handlers: Handlers = Object.assign({}, ...[...makers, produceHandlers].map((of) => of(client, components)));
     const ask = async (name: HandlerName, request: object, context: object = {}): Promise<object> =>
-      await handlers[name]!(request as never, context as never);
+      await handlers[name]!(request as never, { quota: {}, ...context } as never);
     const codesOf = async (name: keyof typeof requests, changes: object = {}, version = 0): Promise<string[]> =>
       codesIn(await ask(name, { ...requests[name], ...changes }, { version }));
     return { ask, codesOf };

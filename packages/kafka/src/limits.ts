@@ -7,8 +7,8 @@ export interface Limits {
   /** Array elements and tagged fields of a request, together. Default 100,000. */
   readonly elementsMax: number;
   /**
-   * After this many decompressed bytes, a request's other batches get `NOT_ENOUGH_REPLICAS`, so
-   * that clients send them again. Default 32 MiB.
+   * After this many decompressed bytes, a request's other batches get `MESSAGE_TOO_LARGE`, unless
+   * its handler renews the quota. Default 32 MiB.
    */
   readonly decompressedBytesMax: number;
   /** Requests whose answers are not sent yet. Default 256. */

@@ -329,12 +329,15 @@ describe('limits', () => {
     expect([peers[2]!.isPaused, budget.usedBytes]).toEqual([false, 1e5]);
   });
 
-  it('limits the decompressed bytes of a request, and counts them', async () => {
+  it('limits the decompressed bytes of a request, and counts them until a renewal', async () => {
     const budget = new MemoryBudget(1e6);
     const { quota } = (await new Peer({ decompressedBytesMax: 1e5 }, { budget }).send(produce(0))).calls[0]!.context;
     const results = [0, 1, 2].map(() => refusalOf(() => fromKafkaBatch(javaBatch('zstd'), { quota })));
-    expect(results).toEqual(['accepted', 'accepted', expect.stringContaining('NOT_ENOUGH_REPLICAS')]);
+    expect(results).toEqual(['accepted', 'accepted', expect.stringContaining('MESSAGE_TOO_LARGE')]);
     expect(budget.usedBytes).toBeGreaterThan(140_000);
+    quota.renew();
+    expect(budget.usedBytes).toBeLessThan(1000);
+    expect(refusalOf(() => fromKafkaBatch(javaBatch('zstd'), { quota }))).toBe('accepted');
   });
 
   it('closes a connection that was idle for too many intervals', async () => {

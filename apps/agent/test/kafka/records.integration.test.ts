@@ -3,6 +3,7 @@ import { connect } from 'node:net';
 import { errorCodes } from '@commitlog/kafka';
 import { encodeBatch } from '@commitlog/record';
 import { Producer } from '@platformatic/kafka';
+import kafka from 'kafkajs';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { type Agent, createTestCluster, type TestCluster } from '../../src/index.js';
 import { connected, kafkajs, sessionOn } from './clients.js';
@@ -184,4 +185,33 @@ it.each(['leader', 'other'] as const)('sends no trimmed records that the %s node
   expect(await wire.fetch(log, [1], { maxBytes: 1 })).toMatchObject([{ values: ['a'] }]);
   await session.logs.trim({ log }, 3, { isExact: true });
   expect(await wire.fetch(log, [2])).toMatchObject([{ errorCode: errorCodes.OFFSET_OUT_OF_RANGE, values: [] }]);
+});
+
+/** A producer of kafkajs, which repeats a whole request if one partition gets a retriable error. */
+async function producerFor(topic: string, count: number, idempotent = false) {
+  const session = sessionOn(agents[0]!);
+  await session.logs.partitioned.open(topic, { count, settings: { replicas: 1 } });
+  const brokers = cluster.kafkaBrokers;
+  const producer = await connected(kafkajs(brokers).producer({ idempotent, retry: { retries: 2 } }));
+  const endOf = async (partition: number) => (await session.bounds({ log: `${topic}/${partition}` })).endOffset;
+  return { session, producer, endOf };
+}
+
+it.each([false, true])('stores a highly compressed request once (idempotent: %s)', async (idempotent) => {
+  const topic = `pages-${idempotent}`;
+  const { producer, endOf } = await producerFor(topic, 18, idempotent);
+  // At least one of the three nodes gets 42 MB in one request.
+  const value = Buffer.alloc(7_000_000, 'page');
+  const messages = Array.from({ length: 18 }, (_, partition) => ({ partition, value }));
+  await producer.send({ topic, compression: kafka.CompressionTypes.GZIP, messages });
+  expect(await Promise.all(messages.map(({ partition }) => endOf(partition)))).toEqual(messages.map(() => 1));
+});
+
+it('refuses a batch for a deleted partition with an error that clients do not retry', async () => {
+  const { session, producer, endOf } = await producerFor('holed', 2);
+  const messages = [0, 1].map((partition) => ({ partition, value: 'tea' }));
+  await producer.send({ topic: 'holed', messages });
+  await session.logs.delete('holed/1');
+  await expect(producer.send({ topic: 'holed', messages })).rejects.toMatchObject({ type: 'POLICY_VIOLATION' });
+  await expect.poll(() => endOf(0), { timeout: 30_000 }).toBe(2);
 });

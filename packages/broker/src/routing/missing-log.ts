@@ -83,17 +83,19 @@ export async function reservedName(name: string, catalog: NameCatalog): Promise<
   const parent = place && (await catalog.partitioned.find(place.name, { hasDeleted: true }));
   if (place === undefined || parent === undefined) return undefined;
   let hint = partitionsText(parent);
+  let problem: string | undefined;
   if (parent.deletedMs !== undefined) {
     // Producers that still run would create some of the partitions again, as ordinary logs.
     if (place.index >= parent.count) return undefined;
     hint = parent.restore === undefined ? undeletionText(parent.name) : restoreText;
   } else if (place.index < parent.count) {
+    problem = 'deleted-partition';
     hint = (await canBeUndeleted(name, catalog))
       ? undeletionText(name)
       : `this partition of "${parent.name}" is gone. Replace it with \`commitlog log create ${name}\``;
   }
   return new ApiError('LOG_NOT_FOUND', `there is no log "${name}": ${hint}`, {
-    metadata: { log: name, partitioned: parent.name },
+    metadata: { log: name, partitioned: parent.name, ...(problem && { problem }) },
   });
 }
 

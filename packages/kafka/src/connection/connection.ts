@@ -340,6 +340,7 @@ export class KafkaConnection {
         quota.isUsedUp = spentBytes >= this.#limits.decompressedBytesMax;
         this.#grow(call, bytes);
       },
+      renew: (): void => quota.spend(-spentBytes),
     };
     const countUntil = (work: Promise<unknown>): void => {
       call.tasks += 1;

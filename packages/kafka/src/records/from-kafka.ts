@@ -25,10 +25,12 @@ import { requireLimit } from '../limits.js';
 import { crc32c } from './crc32c.js';
 import { attribute, fieldAt, magic, move, skipBytes } from './layout.js';
 
-/** Limits the decompressed bytes of all batches of one request. */
+/** Limits how many bytes the batches of one request decompress to, until it is renewed. */
 export interface DecompressionQuota {
   readonly isUsedUp: boolean;
   spend(bytes: number): void;
+  /** Call this once the earlier batches are stored, or count against another limit. */
+  renew(): void;
 }
 
 export interface FromKafkaOptions {
@@ -159,8 +161,8 @@ function decompressWithin(
   bytesMax: number,
 ): Buffer {
   if (quota?.isUsedUp) {
-    // Clients retry after this code, without the batches that were accepted.
-    throw new KafkaError('NOT_ENOUGH_REPLICAS', 'the request is too large without compression: send this batch again');
+    // After a retriable code, kafkajs would repeat the batches that were accepted, too.
+    throw new KafkaError('MESSAGE_TOO_LARGE', 'the request is too large without compression: send smaller requests');
   }
   // A failure may have taken as much work as the largest batch.
   let spent = bytesMax;
