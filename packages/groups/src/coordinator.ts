@@ -15,7 +15,7 @@ import { replayGroupOf } from '@commitlog/record';
 import type { Clock, Logger } from '@commitlog/runtime';
 import { GroupAdministration, requireNoKafkaMembers } from './administration/administration.js';
 import { CursorRestore } from './administration/cursor-restore.js';
-import { expireKafkaGroups } from './kafka/kafka-expiry.js';
+import { KafkaExpiry } from './kafka/kafka-expiry.js';
 import { KafkaGroups } from './kafka/kafka-groups.js';
 import { GroupAccess } from './logs/group-access.js';
 import { type IndexedLog, LogIndex } from './logs/log-index.js';
@@ -78,6 +78,8 @@ export interface GroupCoordinatorComponents {
   readonly transactions?: TransactionSupport;
   /** @internal Lower limits, for tests. */
   readonly tableLimits?: Partial<TableLimits>;
+  /** @internal Deletes idle Kafka groups earlier, for tests. */
+  readonly idleKeysMax?: number;
   /** @internal Splits the writes of a round earlier, for tests. */
   readonly writeOperationsMax?: number;
 }
@@ -173,7 +175,7 @@ export class GroupCoordinator {
     this.transactionHealth = this.#transactions.health;
     this.#takeover = components.transactions && new Takeover(shared);
     this.#expiry = new ExpiryScan(
-      [(entries) => expireKafkaGroups(entries, shared), (entries) => expirePurgedCursors(entries, shared)],
+      () => [new KafkaExpiry(shared), { onPage: (entries) => expirePurgedCursors(entries, shared) }],
       shared,
     );
     this.#unwatchPolicy = access.onChange(() => {

@@ -199,9 +199,6 @@ function printDetails(
       ...(members.length === 0 && remembered.some((pattern) => pattern.endsWith('*'))
         ? [`its workers have read ${remembered.join(', ')}\n`]
         : []),
-      ...(members.length === 0 && expires
-        ? ['only Kafka clients have used it, so it is deleted after 7 days without use\n']
-        : []),
       ...obstaclesOf({ name, members, logs }).map((line) => `warning: ${line}\n`),
       ...(members.length > 0 ? ['\n', membersTable] : []),
       ...(logs.length > 0 ? ['\n', logsTable] : []),

@@ -134,7 +134,7 @@ export class Servers {
     const process = new SimulatedProcess(name, world);
     const view = new StoreView({ world, store, process });
     const coordinator = new GroupCoordinator(name, {
-      ...{ store: view, security: 'insecure', clock: process.clock },
+      ...{ store: view, security: 'insecure', clock: process.clock, idleKeysMax: 0 },
       isLeading: () => at === this.#leader || (at === this.#former && world.nowMs < this.#formerUntilMs),
       positions: {
         find: async (_, from) => {

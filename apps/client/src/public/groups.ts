@@ -147,7 +147,7 @@ export interface GroupDetails extends GroupSummary {
   readonly subscriptions?: readonly GroupSubscription[];
   /** The logs with a cursor, and those that wait for their first member, ordered by name. */
   readonly logs: readonly GroupLogDescription[];
-  /** Only Kafka clients have used the group. It is deleted after 7 days without use. */
+  /** Only Kafka clients have used the group. Once idle, it may be deleted to make room. */
   readonly expires?: boolean;
 }
 

@@ -1,6 +1,7 @@
 import { ownCopy } from '@commitlog/catalog/internal';
 import { pagesOf } from '@commitlog/cluster/internal';
 import type { ServedLog } from '@commitlog/replicated-log';
+import { isIdleKafkaGroup } from '../kafka/kafka-expiry.js';
 import { CursorScan, decodeGroup, groupKeys, parseGroupKey, type StoredCursor } from '../state/group-records.js';
 import { shownProgress } from '../state/shares.js';
 import { unfinishedFrom } from './unfinished.js';
@@ -33,7 +34,8 @@ const lagsMax = 1000;
 
 /**
  * The groups that read the logs which this node leads, the largest lag first. So each group and log
- * is reported by one node, and no node asks another.
+ * is reported by one node, and no node asks another. Idle Kafka groups are left out: most were
+ * abandoned by a tool, and their lag would keep an alert firing.
  */
 export async function groupLags(components: GroupLagComponents): Promise<readonly GroupLag[]> {
   const { logs, ledLog } = components;
@@ -63,10 +65,14 @@ export async function groupLags(components: GroupLagComponents): Promise<readonl
     for (const entry of entries) {
       const { kind, group: name } = parseGroupKey(entry.key);
       const { createRevision } = entry;
-      if (kind === 'group') groups.set(name, { name, createRevision, record: decodeGroup(entry), begun: new Set() });
+      const record = kind === 'group' ? decodeGroup(entry) : undefined;
+      if (record !== undefined && !isIdleKafkaGroup(record, components.clock.wallMs()))
+        groups.set(name, { name, createRevision, record, begun: new Set() });
+      const group = groups.get(name);
+      if (group === undefined) continue;
       const next = scan.next(entry, (id) => led.has(id) || isLed(id));
       if (next === undefined) continue;
-      groups.get(name)?.begun.add(next.log);
+      group.begun.add(next.log);
       add(name, next.log, next.stored);
     }
   }

@@ -1,20 +1,33 @@
 import type { KeyValue } from '@commitlog/kv';
 import type { Clock, Logger } from '@commitlog/runtime';
+import type { ExpiryRule } from '../rounds/expiry-scan.js';
 import type { Rounds } from '../rounds/rounds.js';
 import type { Group } from '../state/group.js';
 import { decodeGroup, decodeRoster, parseGroupKey, type StoredGroup } from '../state/group-records.js';
+import { keysMaxForIdle, valueBytes } from '../state/key-limits.js';
 
 const hourMs = 3_600_000;
 /** As Kafka's `offsets.retention.minutes`. */
-const retentionMs = 7 * 24 * hourMs;
+const idleMs = 7 * 24 * hourMs;
 /** The time of a group's last use is stored with this precision. */
 const precisionMs = hourMs;
+/** A round loads its groups one by one, and other requests wait for it. */
+const groupsPerRound = 200;
 
 export interface KafkaExpiryComponents {
   readonly rounds: Rounds;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly isLeading: () => boolean;
+  /** Default: `keysMaxForIdle`. */
+  readonly idleKeysMax?: number;
+}
+
+interface IdleGroup {
+  readonly name: string;
+  readonly usedMs: number;
+  /** How much it counts towards the limit. */
+  keys: number;
 }
 
 /** Notes that a group has a Kafka client as a member, or gets a commit. */
@@ -23,34 +36,73 @@ export function noteUse(group: Group, wallMs: number): void {
   if (wallMs - kafkaUsedMs >= precisionMs) group.record = { ...group.record, kafkaUsedMs: wallMs };
 }
 
+/** Whether only Kafka clients have used a group, and it has had no member or commit for a week. */
+export function isIdleKafkaGroup({ kafkaUsedMs }: StoredGroup, wallMs: number): boolean {
+  return kafkaUsedMs !== undefined && wallMs - kafkaUsedMs > idleMs + precisionMs;
+}
+
 /**
- * Deletes groups that only Kafka clients have used, after seven days without members or commits.
- * Many of Kafka's tools use a random name for each run.
+ * One scan that deletes idle Kafka groups, the longest idle first, if the store is short of room.
+ * Many of Kafka's tools use a random name for each run. Age alone deletes no group, because a
+ * consumer that returns without its offsets skips the records that have waited for it (KAFKA-3806).
  */
-export async function expireKafkaGroups(
-  entries: readonly KeyValue[],
-  { rounds, clock, logger, isLeading }: KafkaExpiryComponents,
-): Promise<void> {
-  const isOld = ({ kafkaUsedMs }: StoredGroup): boolean =>
-    kafkaUsedMs !== undefined && clock.wallMs() - kafkaUsedMs > retentionMs + precisionMs;
-  // Includes groups with members. If all died with the last coordinator, no request loads them.
-  const names = entries.flatMap((entry) => {
-    const { kind, group } = parseGroupKey(entry.key);
-    if (kind === 'group') return isOld(decodeGroup(entry)) ? group : [];
-    return kind === 'roster' && decodeRoster(entry).members.length > 0 ? group : [];
-  });
-  if (names.length === 0 || !isLeading()) return;
-  const deleted = await rounds.run({
-    groups: names,
-    isCreating: false,
-    change: (find) => {
-      const groups = names.flatMap((name) => find(name) ?? []);
-      for (const group of groups)
-        if (!group.kafka.isIdle || group.pendingLogs.length > 0) noteUse(group, clock.wallMs());
-      const old = groups.filter(({ record }) => isOld(record));
-      for (const group of old) group.delete();
-      return () => old;
-    },
-  });
-  for (const { name } of deleted) logger.info({ group: name }, 'deleted a consumer group after 7 days without use');
+export class KafkaExpiry implements ExpiryRule {
+  readonly #with: KafkaExpiryComponents;
+  readonly #idle: Map<string, IdleGroup> = new Map();
+  #keys = 0;
+
+  constructor(components: KafkaExpiryComponents) {
+    this.#with = components;
+  }
+
+  async onPage(entries: readonly KeyValue[]): Promise<void> {
+    const withMembers: string[] = [];
+    for (const entry of entries) {
+      const { kind, group: name } = parseGroupKey(entry.key);
+      if (kind === 'roster' && decodeRoster(entry).members.length > 0) withMembers.push(name);
+      const record = kind === 'group' ? decodeGroup(entry) : undefined;
+      if (record !== undefined && isIdleKafkaGroup(record, this.#with.clock.wallMs()))
+        this.#idle.set(name, { name, usedMs: record.kafkaUsedMs!, keys: 0 });
+      const keys = Math.ceil(entry.value.length / valueBytes);
+      this.#keys += keys;
+      // A group's record precedes its other keys.
+      const idle = this.#idle.get(name);
+      if (idle !== undefined) idle.keys += keys;
+    }
+    // If all members died with the last coordinator, no request loads their group.
+    await this.#change(withMembers, () => false);
+  }
+
+  async onEnd(): Promise<void> {
+    const { clock, logger, idleKeysMax = keysMaxForIdle } = this.#with;
+    const names: string[] = [];
+    for (const { name, keys } of [...this.#idle.values()].sort((one, other) => one.usedMs - other.usedMs)) {
+      if (this.#keys <= idleKeysMax) break;
+      this.#keys -= keys;
+      names.push(name);
+    }
+    while (names.length > 0) {
+      const isStillIdle = ({ record }: Group): boolean => isIdleKafkaGroup(record, clock.wallMs());
+      for (const { name } of await this.#change(names.splice(0, groupsPerRound), isStillIdle))
+        logger.info({ group: name, limit: idleKeysMax }, 'deleted an idle consumer group to make room for others');
+    }
+  }
+
+  /** Notes which of some groups are in use, and then deletes the unwanted ones. @returns those */
+  async #change(names: readonly string[], isUnwanted: (group: Group) => boolean): Promise<readonly Group[]> {
+    const { rounds, clock, isLeading } = this.#with;
+    if (names.length === 0 || !isLeading()) return [];
+    return await rounds.run({
+      groups: names,
+      isCreating: false,
+      change: (find) => {
+        const groups = names.flatMap((name) => find(name) ?? []);
+        for (const group of groups)
+          if (!group.kafka.isIdle || group.pendingLogs.length > 0) noteUse(group, clock.wallMs());
+        const old = groups.filter(isUnwanted);
+        for (const group of old) group.delete();
+        return () => old;
+      },
+    });
+  }
 }

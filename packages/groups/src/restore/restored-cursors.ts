@@ -37,7 +37,7 @@ export interface GroupToRestore {
   readonly metadata?: ReadonlyMap<string, string>;
   /** @internal Which records after each cursor are finished, or wait for a retry. */
   readonly progress?: ReadonlyMap<string, PortableProgress>;
-  /** Only Kafka clients have used the group. Its seven days begin again with the restore. */
+  /** Only Kafka clients have used the group. Its idle time begins again with the restore. */
   readonly expires?: boolean | undefined;
 }
 

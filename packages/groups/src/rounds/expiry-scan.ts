@@ -7,8 +7,11 @@ import { groupKeys } from '../state/group-records.js';
 
 const scanEveryMs = 600_000;
 
-/** Gets one page of the groups' keys, and deletes those that are no longer needed. */
-export type ExpiryRule = (entries: readonly KeyValue[]) => Promise<void>;
+/** Gets the groups' keys in their order, and deletes those that are no longer needed. */
+export interface ExpiryRule {
+  onPage(entries: readonly KeyValue[]): Promise<void>;
+  onEnd?(): Promise<void>;
+}
 
 export interface ExpiryScanComponents {
   readonly store: SystemStore;
@@ -19,12 +22,13 @@ export interface ExpiryScanComponents {
 
 /** Regularly applies rules to all stored groups, because no request loads an abandoned one. */
 export class ExpiryScan {
-  readonly #rules: readonly ExpiryRule[];
+  readonly #newRules: () => readonly ExpiryRule[];
   readonly #with: ExpiryScanComponents;
   readonly #timer: Timer;
 
-  constructor(rules: readonly ExpiryRule[], components: ExpiryScanComponents) {
-    this.#rules = rules;
+  /** @param newRules called for each scan */
+  constructor(newRules: () => readonly ExpiryRule[], components: ExpiryScanComponents) {
+    this.#newRules = newRules;
     this.#with = components;
     const onError = (error: unknown): void =>
       components.logger.warn({ error }, 'cannot delete unused consumer groups and cursors: trying again later');
@@ -37,8 +41,10 @@ export class ExpiryScan {
 
   async #scan(): Promise<void> {
     if (!this.#with.isLeading()) return;
+    const rules = this.#newRules();
     for await (const { entries } of pagesOf({ prefix: groupKeys.prefix, ...ownCopy }, this.#with)) {
-      for (const rule of this.#rules) await rule(entries);
+      for (const rule of rules) await rule.onPage(entries);
     }
+    for (const rule of rules) await rule.onEnd?.();
   }
 }

@@ -32,6 +32,7 @@ import {
   type Need,
   noRoom,
   plainGrowth,
+  valueBytes,
 } from '../state/key-limits.js';
 import { memberTimeoutMsDefault } from '../state/lease.js';
 import type { TransactionTable } from '../transactions/transaction-table.js';
@@ -39,8 +40,6 @@ import { CoordinatorFence } from './coordinator-fence.js';
 import { KeyCount } from './key-count.js';
 import { SequentialCallers } from './sequential-callers.js';
 
-/** A larger value counts as several groups or cursors. */
-const valueBytes = 448;
 const recountMs = 10_000;
 /** Interval between two counts that only the warning needs. Each reads all groups and cursors. */
 const idleRecountMs = 60_000;

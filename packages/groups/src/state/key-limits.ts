@@ -16,6 +16,12 @@ export const keysMax: Readonly<Record<Need, number>> = {
 /** The progress of members stops well before, because a group also works without it. */
 export const keysMaxForProgress = 175_000;
 
+/** Above this, idle Kafka groups are deleted, before the status warns at 80 % of `newGroup`. */
+export const keysMaxForIdle = 150_000;
+
+/** A larger value counts as several groups or cursors. */
+export const valueBytes = 448;
+
 /** What the room in the store is needed for. */
 export type Need = 'newGroup' | 'firstCursors' | 'existingGroup';
 

@@ -158,7 +158,7 @@ it('counts a group with pending cursors as in use', async () => {
 });
 
 it('does not let a group with pending cursors expire', async () => {
-  const test = await TestTransactions.open();
+  const test = await TestTransactions.open({ idleKeysMax: 0 });
   const { clock } = test.groups.system;
   clock.advance(595_000);
   const producer = await test.begin();

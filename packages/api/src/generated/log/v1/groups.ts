@@ -761,7 +761,10 @@ export interface DescribeGroupResponse {
   next: string;
   /** Oldest first. */
   subscriptions: GroupSubscription[];
-  /** Only Kafka clients have used the group. It is deleted after 7 days without members or commits. */
+  /**
+   * Only Kafka clients have used the group. After 7 days without members or commits, it may be
+   * deleted if the cluster has more than 150,000 groups and cursors.
+   */
   expires?: boolean | undefined;
 }
 
