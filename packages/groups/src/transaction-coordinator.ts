@@ -2,7 +2,7 @@ import { isAnyGroupName } from '@commitlog/api';
 import { upgradeAdvice } from '@commitlog/api/peer';
 import type { SystemStore } from '@commitlog/cluster';
 import { KvError } from '@commitlog/kv';
-import { type Marker, randomProducerId } from '@commitlog/replicated-log';
+import { type Marker, randomProducerId, randomSdkId } from '@commitlog/replicated-log';
 import type { Clock, Logger, Random, Timer } from '@commitlog/runtime';
 import { noteUse } from './kafka/kafka-expiry.js';
 import { acceptPending, commitGrowth } from './kafka/kafka-groups.js';
@@ -125,7 +125,7 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
     const { table, clock } = this.#with;
     return this.#run(() => {
       const { random } = this.#requireUpgraded();
-      const id = `sdk-${Array.from({ length: 4 }, () => random.uint32().toString(16).padStart(8, '0')).join('')}`;
+      const id = randomSdkId(random);
       const stored = initialized(undefined, { id, subject, timeoutMs: requestTimeoutMs }, this.#context);
       table.expireRequestIds(clock.wallMs());
       table.admit(id, { ...stored, request: { number: 0, attempt: 0, logs: 0 } });

@@ -1,6 +1,7 @@
 import type { Broker, Caller } from '@commitlog/broker';
 import { KafkaError, type RequestOf } from '@commitlog/kafka';
 import type { EndWatches } from './end-watches.js';
+import type { KafkaUncommitted } from './isolation.js';
 import { PartitionReader, type ReaderOwner } from './partition-reader.js';
 import type { ReadMemory } from './read-memory.js';
 import { recordRulesOf } from './topic-settings.js';
@@ -23,7 +24,7 @@ export interface KeptReader {
   readonly topicId: string;
   readonly usesLogAppendTime: boolean;
   /** Each request has its own isolation level. */
-  readonly uncommitted: boolean;
+  readonly uncommitted: KafkaUncommitted;
   /** The number of the last request that has used it. */
   lastRequest: number;
   /** The number of the last request whose answer was filled from it first. */
@@ -62,7 +63,7 @@ export class ConnectionReaders {
    *
    * @throws KafkaError if the request has named the partition already
    */
-  open(log: string, topic: Topic, request: PartitionRequest, uncommitted: boolean): KeptReader {
+  open(log: string, topic: Topic, request: PartitionRequest, uncommitted: KafkaUncommitted): KeptReader {
     const { partitionMaxBytes, fetchOffset: offset } = request;
     const { usesLogAppendTime } = recordRulesOf(topic.settings);
     let kept = this.#readers.get(log);

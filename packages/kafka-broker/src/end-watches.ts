@@ -1,5 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import type { Broker, Caller, ReadOptions } from '@commitlog/broker';
+import type { KafkaUncommitted } from './isolation.js';
 import type { ReadMemory } from './read-memory.js';
 
 /** The memory of an open read without its records, roughly. */
@@ -19,8 +20,8 @@ export interface LogEnd {
   readonly log: string;
   readonly logId: string | undefined;
   readonly offset: number;
-  /** Whether this is the true end. Otherwise it is the stable end, which open transactions hold. */
-  readonly uncommitted: boolean;
+  /** Decides which open transactions hold this end back. */
+  readonly uncommitted: KafkaUncommitted;
 }
 
 /** @param error why the watch has failed, possibly for another caller; absent if the log has grown */

@@ -17,7 +17,7 @@ import type { KafkaClient } from './client.js';
 import { ConnectionReaders, type KeptReader, type PartitionRequest } from './connection-readers.js';
 import type { EndWatches } from './end-watches.js';
 import { readErrorOf } from './errors.js';
-import { isUncommitted } from './isolation.js';
+import { type KafkaUncommitted, uncommittedOf } from './isolation.js';
 import type { PartitionReader } from './partition-reader.js';
 import { ReadAhead } from './read-ahead.js';
 import type { ReadMemory } from './read-memory.js';
@@ -112,7 +112,7 @@ class Fetcher implements ZoneReader {
     const found = await topics.findEach(names, { areIds: hasIds });
     context.signal.throwIfAborted();
     this.#readers.beginRequest();
-    const uncommitted = isUncommitted(request);
+    const uncommitted = uncommittedOf(request);
     const byTopic = request.topics.map(({ partitions }, at) =>
       partitions.map((each) => this.#openPartition(found.get(names[at]!)!, each, uncommitted)),
     );
@@ -149,7 +149,11 @@ class Fetcher implements ZoneReader {
   }
 
   /** Checks one partition of a request. An error becomes the answer for that partition alone. */
-  #openPartition(topic: Topic | KafkaError, request: PartitionRequest, uncommitted: boolean): FetchedPartition {
+  #openPartition(
+    topic: Topic | KafkaError,
+    request: PartitionRequest,
+    uncommitted: KafkaUncommitted,
+  ): FetchedPartition {
     const { partition, partitionMaxBytes, fetchOffset: offset } = request;
     try {
       if (topic instanceof KafkaError) throw topic;

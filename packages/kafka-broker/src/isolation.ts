@@ -1,7 +1,10 @@
+/** The option `uncommitted` of the broker's reads, for `read_uncommitted` and `read_committed`. */
+export type KafkaUncommitted = 'kafka' | false;
+
 /**
- * Whether a Fetch or ListOffsets asks for `read_uncommitted`, which includes the records of open
- * and aborted transactions. Versions without the field do.
+ * What a Fetch or ListOffsets sees of open and aborted transactions. With `read_uncommitted`, and
+ * in versions without the field, it sees those of Kafka's producers, but never those of the SDK.
  */
-export function isUncommitted({ isolationLevel }: { readonly isolationLevel: number }): boolean {
-  return isolationLevel === 0;
+export function uncommittedOf({ isolationLevel }: { readonly isolationLevel: number }): KafkaUncommitted {
+  return isolationLevel === 0 && 'kafka';
 }

@@ -3,7 +3,7 @@ import type { Session } from '@commitlog/broker';
 import { errorCodes, type Handlers, KafkaError } from '@commitlog/kafka';
 import type { KafkaClient } from './client.js';
 import { readErrorOf } from './errors.js';
-import { isUncommitted } from './isolation.js';
+import { type KafkaUncommitted, uncommittedOf } from './isolation.js';
 import { type EpochComponents, leaderEpochOf } from './leader-epochs.js';
 import { Pace } from './pace.js';
 import { type TopicRequestComponents, withDeadline } from './topic-requests.js';
@@ -14,7 +14,7 @@ interface Search {
   readonly index: number;
   readonly time: number;
   /** Whether the latest offset is after the records of open transactions. */
-  readonly uncommitted: boolean;
+  readonly uncommitted: KafkaUncommitted;
 }
 
 /** Empty if no record is that new. */
@@ -42,7 +42,7 @@ export function listOffsetsHandlers(
   return {
     ListOffsets: ({ topics: wanted, isolationLevel }) =>
       withDeadline(client, waitMsMax, components, async (session, signal) => {
-        const uncommitted = isUncommitted({ isolationLevel });
+        const uncommitted = uncommittedOf({ isolationLevel });
         const names = wanted.map(({ name }) => name);
         const topics = await client.topics.findEach(names, { isCurrent: true });
         const leaderEpoch = await leaderEpochOf(components);

@@ -4,6 +4,7 @@ import { stableEndOf } from '@commitlog/broker/internal';
 import { gapMarkerAt, type KafkaError, toKafkaBatches } from '@commitlog/kafka';
 import { type EndWatches, openReadBytes, readClosed, readOptions } from './end-watches.js';
 import { readErrorOf } from './errors.js';
+import type { KafkaUncommitted } from './isolation.js';
 
 /** Shares the memory of a connection among its readers. */
 export interface ReaderOwner {
@@ -26,7 +27,7 @@ export interface PartitionReaderSettings {
   readonly heldBytesMax: number;
   readonly usesLogAppendTime: boolean;
   /** Whether it also reads the records of open and aborted transactions. */
-  readonly uncommitted: boolean;
+  readonly uncommitted: KafkaUncommitted;
 }
 
 export interface PartitionReaderComponents {
@@ -75,6 +76,8 @@ export class PartitionReader {
   /** The log that has given them. After a pause, its name may belong to another one. */
   #logId: string | undefined;
   #failure: KafkaError | undefined;
+  /** Where this reader stops: at the end of the log, or before an open transaction. */
+  #readableEnd = 0;
   #isAtEnd = false;
   /** Whether the log has had records for this reader since `closeReadIfQuiet`. */
   #isBusy = false;
@@ -166,12 +169,7 @@ export class PartitionReader {
     this.#stop();
     if (!this.#isAtEnd) return;
     const { log, uncommitted } = this.#settings;
-    const end = {
-      log,
-      logId: this.#logId,
-      offset: (uncommitted ? this.endOffset : this.stableEndOffset)!,
-      uncommitted,
-    };
+    const end = { log, logId: this.#logId, offset: this.#readableEnd, uncommitted };
     this.#cancel = this.#with.watches.watch(end, this.#with.caller, (error) => this.#onWatchEnded(error));
     this.#enter('watching');
   }
@@ -236,6 +234,7 @@ export class PartitionReader {
     this.deadLetterSource = deadLetterSource;
     this.startOffset = startOffset ?? this.startOffset;
     const readableEnd = stableEndOf(slice);
+    this.#readableEnd = readableEnd;
     this.endOffset = logEndOffset ?? endOffset;
     this.stableEndOffset = this.#settings.uncommitted && logEndOffset !== undefined ? undefined : readableEnd;
     // A reader may begin after the stable end, inside an open transaction.

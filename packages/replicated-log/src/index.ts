@@ -120,3 +120,4 @@ export { SideFile } from './storage/side-file.js';
 export { type Snapshot, SnapshotFile } from './storage/snapshot-file.js';
 export { mayContain } from './storage/term-runs.js';
 export type { Marker, OpenTransaction, OutcomeOfOverdue, Transaction } from './transactions/marker.js';
+export { randomSdkId, type Uncommitted } from './transactions/visibility.js';

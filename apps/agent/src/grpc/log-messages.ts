@@ -118,7 +118,7 @@ export function readOptionsOf(
     hasForksOnly: forkSource,
     acceptsGaps: request.acceptsGaps ?? false,
     withStubs: request.withStubs,
-    uncommitted: request.uncommitted,
+    uncommitted: request.uncommittedOfKafka ? 'kafka' : request.uncommitted,
     // Backups and other nodes read each log by itself. A client may continue on any node, so all
     // must answer alike.
     scope: !forkSource && timesForwarded === 0 && features.has('forkReads') ? 'whole' : 'stored',

@@ -18,9 +18,10 @@ export function requestService(
     mark: (messages, context, responses) =>
       answerAll(messages, context, responses, (message) => answerMark(message, context, broker)),
     getBounds: ({ log, logId }, context) => broker.session(checkedElsewhere(context, log)).bounds({ log, logId }),
-    findTime: async ({ log, logId, time, uncommitted }, context) => {
+    findTime: async ({ log, logId, time, uncommitted, uncommittedOfKafka }, context) => {
       const session = broker.session(checkedElsewhere(context, log));
-      return { found: await session.findTime({ log, logId }, time ?? 'highest', { uncommitted }) };
+      const options = { uncommitted: uncommittedOfKafka ? 'kafka' : uncommitted } as const;
+      return { found: await session.findTime({ log, logId }, time ?? 'highest', options) };
     },
     seal: async (request) => ({ isSealed: await seals.deliver(request) }),
   };

@@ -1,4 +1,6 @@
+import { ApiChannel, ChannelCredentials, groupsV1 } from '@commitlog/api';
 import { errorCodes } from '@commitlog/kafka';
+import { encodeBatch } from '@commitlog/record';
 import {
   deleteRecordsV2,
   describeProducersV0,
@@ -7,7 +9,7 @@ import {
   offsetFetchV8,
 } from '@platformatic/kafka/apis';
 import type { Kafka, Producer, ProducerConfig } from 'kafkajs';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { createTestCluster, type TestCluster } from '../../src/index.js';
 import { connected, kafkajs, sessionOn } from './clients.js';
 import { wireTo } from './wire.js';
@@ -158,4 +160,59 @@ it('aborts the transaction of a replaced producer, and refuses its batches and i
 it('refuses a timeout above the limit', async () => {
   const producer = await producerOf('endless', { transactionTimeout: 3_600_001 });
   await expect(producer.transaction()).rejects.toMatchObject({ type: 'INVALID_TRANSACTION_TIMEOUT' });
+});
+
+/** A log with one replica, so that two nodes pass their reads on, and an id that the SDK gets. */
+async function sdkCallsFor(...logs: string[]) {
+  const [agent] = cluster.agents.values();
+  for (const log of logs) await sessionOn(agent!).logs.create(log, { replicas: 1 });
+  const channel = new ApiChannel(
+    { target: agent!.address, deadlineMs: 60_000 },
+    { credentials: ChannelCredentials.createInsecure() },
+  );
+  onTestFinished(() => channel.close());
+  const calls = channel.client(groupsV1.GroupsDefinition);
+  return { calls, transactionalId: (await calls.createTransactionalId({})).transactionalId };
+}
+
+it('hides a refused transaction of the SDK from read_uncommitted', async () => {
+  const { calls, transactionalId } = await sdkCallsFor('ada', 'bob');
+  // The condition of one log holds, so that log may get its half before the other one refuses.
+  for (const [at, refusing] of ['ada', 'bob'].entries()) {
+    const appends = await Promise.all(
+      ['ada', 'bob'].map(async (log) => {
+        const { offset } = await (await wireTo(cluster.kafkaBrokers[0]!)).offsetAt(log, -1);
+        const expectedOffset = BigInt(log === refusing ? 99 : offset);
+        return { log, expectedOffset, batch: encodeBatch([{ value: Buffer.from('half') }]) };
+      }),
+    );
+    const refused = calls.appendAtomically({ transactionalId, number: BigInt(at + 1), attempt: 1, appends });
+    await expect(refused).rejects.toMatchObject({ code: 'OFFSET_MISMATCH' });
+  }
+  const plain = await connected(kafka.producer());
+  for (const topic of ['ada', 'bob']) {
+    await send(plain, topic, 'closed');
+    await expectOnAllNodes(topic, ['closed'], uncommitted);
+  }
+});
+
+it('holds read_uncommitted before an open transaction of the SDK, until it commits', async () => {
+  // No client can keep the SDK's transactions open, so kafkajs uses an id of the same form.
+  const id = (await sdkCallsFor('mixed')).transactionalId.replace(/.{8}$/, '00000000');
+  const ofKafka = await (await producerOf('visible')).transaction();
+  await send(ofKafka, 'mixed', 'kafka');
+  const ofSdk = await (await producerOf(id)).transaction();
+  const timestamp = Date.now() + 60_000;
+  await ofSdk.send({ topic: 'mixed', messages: [{ partition: 0, value: 'sdk', timestamp: `${timestamp}` }] });
+  const waiting = [];
+  for (const address of cluster.kafkaBrokers) {
+    const wire = await wireTo(address);
+    expect(await wire.offsetAt('mixed', -1, uncommitted)).toMatchObject({ offset: 2 });
+    expect(await wire.offsetAt('mixed', timestamp, uncommitted)).toMatchObject({ errorCode: 0, offset: -1 });
+    expect(await wire.fetch('mixed', [0], { isolation: uncommitted })).toMatchObject([{ end: 2, values: ['kafka'] }]);
+    waiting.push(wire.fetch('mixed', [1], { isolation: uncommitted }));
+  }
+  await ofSdk.commit();
+  for (const [read] of await Promise.all(waiting)) expect(read).toMatchObject({ values: ['sdk'] });
+  await ofKafka.abort();
 });

@@ -1,6 +1,6 @@
 import type { BlockingTransaction } from '@commitlog/api';
 import type { CompactionView } from '@commitlog/record';
-import type { ArchiveStatus, CompactionStatus, LogDescription, ReadFrom } from '@commitlog/replicated-log';
+import type { ArchiveStatus, CompactionStatus, LogDescription, ReadFrom, Uncommitted } from '@commitlog/replicated-log';
 
 export interface ReadOptions {
   /** With the `lineage` of the last slice, a read from an offset fails if the log went back. */
@@ -16,10 +16,11 @@ export interface ReadOptions {
   readonly linearizable?: boolean;
   /**
    * Also return the records of open transactions, and the aborted ones that the log still stores.
+   * With `'kafka'`, that holds only for the transactions of Kafka's producers.
    * Default: stop at the stable end, before the first record of an open transaction. A read from
    * a later record, or from that one, waits for it after its first slice, also without `follow`.
    */
-  readonly uncommitted?: boolean | undefined;
+  readonly uncommitted?: Uncommitted | undefined;
   /** Maximum size of a slice in bytes. A single batch may be larger. Default: 1 MiB. */
   readonly maxBytes?: number;
   /** Whether compressed batches are returned decompressed. Default: false. */
@@ -61,13 +62,13 @@ export interface Slice {
   /** Offset after the last record. */
   readonly nextOffset: number;
   /**
-   * The stable end, as far as the replica knows it, or the end of the log with `uncommitted`. In a
+   * The stable end, as far as the replica knows it, or the later end of `uncommitted`. In a
    * linearizable read, it is at least the end that the leader has confirmed.
    */
   readonly endOffset: number;
   /** The end of the log, only while it is after the stable end. */
   readonly logEndOffset?: number | undefined;
-  /** The transaction that begins at the stable end. Absent with `uncommitted`. */
+  /** The open transaction before which this read stops. */
   readonly blockedBy?: BlockingTransaction | undefined;
   /** The first offset that the log stores itself. Absent if another node or log has answered. */
   readonly startOffset?: number;
@@ -106,7 +107,7 @@ export type WantedTime = number | 'highest';
 
 export interface TimeSearchOptions {
   /** Whether it also finds the records that an open transaction holds back. Default: false. */
-  readonly uncommitted?: boolean | undefined;
+  readonly uncommitted?: Uncommitted | undefined;
 }
 
 /** A record's offset, and the time that its producer gave it, in ms since 1970. */

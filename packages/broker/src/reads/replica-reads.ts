@@ -61,11 +61,11 @@ export async function* readReplica(
       const { lineage } = replica;
       if (mustConfirm) await confirmName();
       const { compaction, confirmedEnd = 0 } = slice;
-      if (confirmedEnd > 0) timeout?.start(confirmedEnd);
+      if (confirmedEnd > 0) timeout?.start(confirmedEnd, uncommitted);
       for (const { bytes, nextOffset, isClosed } of options.decompresses ? plainSlices(slice, maxBytes) : [slice]) {
         signal.throwIfAborted();
-        const blocking = blockingOf(replica);
-        const readableEnd = blocking === undefined || uncommitted ? replica.endOffset : blocking.firstOffset;
+        const blockedBy = blockingOf(replica, uncommitted);
+        const readableEnd = blockedBy?.firstOffset ?? replica.endOffset;
         const endOffset = Math.max(nextOffset, readableEnd, linearizable ? confirmedEnd : 0);
         const startOffset = replica.firstOffset;
         const trimmedOffset = startOffset > untrimmedStart ? startOffset : undefined;
@@ -73,8 +73,8 @@ export async function* readReplica(
           ...{ bytes, nextOffset, endOffset, startOffset, trimmedOffset, lineage, isClosed, logId, compaction },
           ...(replica.hasTransactions && { hasTransactions: true }),
         };
-        if (blocking === undefined) yield part;
-        else yield { ...part, logEndOffset: replica.endOffset, blockedBy: uncommitted ? undefined : blocking };
+        if (blockingOf(replica) === undefined) yield part;
+        else yield { ...part, logEndOffset: replica.endOffset, blockedBy };
       }
     }
     if (scope.interruption !== undefined) signal.throwIfAborted();

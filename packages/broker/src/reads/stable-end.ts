@@ -1,21 +1,20 @@
 import { type BlockingTransaction, readBlocked } from '@commitlog/api';
-import type { ServedLog } from '@commitlog/replicated-log';
+import type { ServedLog, Uncommitted } from '@commitlog/replicated-log';
 import type { Clock, Timer } from '@commitlog/runtime';
 import type { ReadWatch } from '../calls/read-scope.js';
 import type { LogBounds, Slice } from '../calls/read-types.js';
 
 /* The stable end of a log is before the first record of its open transactions. */
 
-type Replica = Pick<ServedLog, 'firstOffset' | 'endOffset' | 'stableEndOffset' | 'openTransactions' | 'isClosed'>;
+type Replica = Pick<ServedLog, 'firstOffset' | 'endOffset' | 'stableEndOffset' | 'blockerOf' | 'isClosed'>;
 
 /** The error must reach the caller before its deadline, after which it learns no cause. */
 const answerMs = 250;
 
-/** The transaction that holds back records of a replica. */
-export function blockingOf(replica: Replica): BlockingTransaction | undefined {
-  const { stableEndOffset: firstOffset, endOffset } = replica;
-  const first = firstOffset < endOffset ? replica.openTransactions[0] : undefined;
-  return first && { id: first.id, firstOffset, deadlineMs: first.deadlineMs };
+/** The transaction that holds back records of a replica from a read. */
+export function blockingOf(replica: Replica, uncommitted: Uncommitted = false): BlockingTransaction | undefined {
+  const first = replica.blockerOf(uncommitted);
+  return first && { id: first.id, firstOffset: first.firstOffset, deadlineMs: first.deadlineMs };
 }
 
 export function boundsOf({ firstOffset: startOffset, endOffset, stableEndOffset, isClosed }: Replica): LogBounds {
@@ -53,10 +52,10 @@ export class BlockedReadTimeout {
   };
 
   /** Call this when the read turns out to need the records before an offset. */
-  start(confirmedEnd: number): void {
+  start(confirmedEnd: number, uncommitted: Uncommitted): void {
     const leftMs = Math.min(Math.max(this.#deadlineMs - answerMs - this.#clock.wallMs(), 0), 2 ** 31 - 1);
     this.#timer ??= this.#clock.after(leftMs, () => {
-      const blocking = blockingOf(this.#replica);
+      const blocking = blockingOf(this.#replica, uncommitted);
       if (blocking !== undefined && blocking.firstOffset < confirmedEnd) this.#abort?.(readBlocked(blocking));
     });
   }

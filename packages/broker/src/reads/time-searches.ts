@@ -106,9 +106,10 @@ export class TimeSearches {
 
   /** The records after the stable end may still be aborted, so no range remembers them. */
   async #search(search: Search): Promise<TimedOffset | undefined> {
-    const { replica, time, uncommitted, signal } = search;
+    const { replica, time, uncommitted = false, signal } = search;
     await replica.confirm();
-    const { stableEndOffset, endOffset: nextOffset } = replica;
+    const { stableEndOffset } = replica;
+    const nextOffset = replica.blockerOf(uncommitted)?.firstOffset ?? replica.endOffset;
     const stable = await this.#searchStable(search);
     const firstOffset = Math.max(stableEndOffset, replica.firstOffset);
     if (!uncommitted || firstOffset >= nextOffset || (stable !== undefined && time !== 'highest')) return stable;

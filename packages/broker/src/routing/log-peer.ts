@@ -71,7 +71,7 @@ export class LogPeer {
       acceptsGaps: options.acceptsGaps,
       acceptsBlanks: true,
       withStubs: options.withStubs,
-      uncommitted: options.uncommitted,
+      ...uncommittedFields(options.uncommitted),
       lineage: typeof from === 'object' && 'offset' in from ? from.lineage : undefined,
     };
     this.#isReading = true;
@@ -102,7 +102,7 @@ export class LogPeer {
     time: WantedTime,
     { uncommitted }: TimeSearchOptions,
   ): Promise<TimedOffset | undefined> {
-    const request = { log, logId, time: time === 'highest' ? undefined : time, uncommitted };
+    const request = { log, logId, time: time === 'highest' ? undefined : time, ...uncommittedFields(uncommitted) };
     return (await this.#channel.client(requestsV1.RequestServiceDefinition).findTime(request, this.#settings)).found;
   }
 
@@ -209,4 +209,9 @@ function encodedFrom(from: ReadFrom): logV1.ReadRequest['from'] {
   if ('time' in from) return { $case: 'timeMs', value: BigInt(from.time) };
   if ('last' in from) return { $case: 'last', value: BigInt(from.last) };
   return { $case: 'offset', value: BigInt(from.offset) };
+}
+
+/** A node that does not know the second field hides all transactions, which is the safe side. */
+function uncommittedFields(wanted: ReadOptions['uncommitted']) {
+  return wanted === 'kafka' ? { uncommittedOfKafka: true } : { uncommitted: wanted };
 }

@@ -11,6 +11,7 @@ function sessionUnder(protocol: number, generations: number[] = [0], settings: o
   const log = { id: 'id', name: 'state', group: 'g', state: 'active', settings: { replicas: 1, ...settings } };
   const replica = {
     ...{ member: { isLeader: true, leader: null }, firstOffset: 0, endOffset: 0, metadata: '' },
+    blockerOf: () => undefined,
     async *read() {
       for (const generation of generations) yield { bytes: Buffer.alloc(0), nextOffset: 0, compaction: { generation } };
     },

@@ -13,6 +13,7 @@ function leaderOf(stored: string[], protocol: number = protocolNumbers.strayKeys
   const starts: number[] = [];
   const replica = {
     ...{ member: { isLeader: true, leader: null }, firstOffset: 0, endOffset: 0, metadata: '' },
+    blockerOf: () => undefined,
     async *read({ from }: { from: { offset: number } }) {
       starts.push(from.offset);
       for (let offset = from.offset; offset < stored.length; offset += 1) {

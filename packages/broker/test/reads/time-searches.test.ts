@@ -44,6 +44,7 @@ function logOf(
       replica.onApplied = listener;
       return () => {};
     },
+    blockerOf: () => undefined,
     get endOffset() {
       return times.length;
     },

@@ -135,7 +135,7 @@ export const transactionMutants: readonly Mutant[] = [
   planted(
     'read-passes-it',
     'a reader gets open records',
-    ['read/read.ts', 'uncommitted ? state.applied : state.stableEnd', 'state.applied'],
+    ['read/read.ts', 'state.endFor(uncommitted)', 'state.applied'],
     { isQuick: true },
   ),
   planted('linearizable-read-ends-early', 'a linearizable read ends at the stable end', [

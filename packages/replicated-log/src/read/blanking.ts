@@ -13,6 +13,7 @@ import {
 import type { LogState } from '../state/log-state.js';
 import { overlapping } from '../transactions/aborted-ranges.js';
 import { type AbortedRange, decodeMarker } from '../transactions/marker.js';
+import { skips, type Uncommitted } from '../transactions/visibility.js';
 import { endOffsetOf } from './data-slices.js';
 
 export interface BlankingComponents {
@@ -37,17 +38,22 @@ export class Blanking {
    * Call this in the same step that checks the batches against Raft's start, because the state
    * forgets the ranges before it. The result is a promise only if a page is needed.
    *
-   * @param bytes stamped batches before the stable end; not changed
+   * @param bytes stamped batches before the end of the read; not changed
    * @throws LogError if a page cannot be read
    */
-  blank(bytes: Buffer, signal?: AbortSignal): Buffer | Promise<Buffer> {
+  blank(bytes: Buffer, signal?: AbortSignal, uncommitted: Uncommitted = false): Buffer | Promise<Buffer> {
     const { transactions } = this.#with.state;
-    if (transactions === undefined || bytes.length === 0) return bytes;
+    if (transactions === undefined || uncommitted === true || bytes.length === 0) return bytes;
     const offsets = { firstOffset: baseOffsetOf(bytes), endOffset: endOffsetOf(bytes) };
     const { ranges, pages } = transactions.aborted.within(offsets);
-    if (pages.length === 0) return withBlanks(bytes, ranges);
+    const blanked = (all: readonly AbortedRange[]): Buffer =>
+      withBlanks(
+        bytes,
+        all.filter((range) => skips(range, uncommitted)),
+      );
+    if (pages.length === 0) return blanked(ranges);
     return Promise.all(pages.map(({ index }) => this.#page(index, signal))).then((paged) =>
-      withBlanks(bytes, [...ranges, ...overlapping(paged.flat(), offsets)]),
+      blanked([...ranges, ...overlapping(paged.flat(), offsets)]),
     );
   }
 

@@ -63,7 +63,7 @@ export class LocalSource implements Source {
           const unwanted = this.#unwantedFrom(indexOf(found), read);
           // A snapshot may name a page that has not arrived.
           if (endFor(read.options, state).index < throughIndex) return undefined;
-          const blanked = uncommitted ? found : this.#blanking.blank(found, signal);
+          const blanked = this.#blanking.blank(found, signal, uncommitted);
           const bytes = blanked instanceof Promise ? await blanked : blanked;
           const wantedBefore = read.wanted;
           const compaction = isCompacted?.() ? viewOf(state) : undefined;

@@ -1,6 +1,7 @@
 import type { LogPosition } from '@commitlog/log';
 import type { Index } from '@commitlog/raft';
 import type { LogState } from '../state/log-state.js';
+import type { Uncommitted } from '../transactions/visibility.js';
 import type { DataSlice, Unwanted } from './data-slices.js';
 
 /**
@@ -24,9 +25,9 @@ export interface ReadOptions {
   readonly linearizable?: boolean;
   /**
    * Also return the records of open transactions, those after them, and aborted ones that are still
-   * stored. Default: false.
+   * stored. With `'kafka'`, the SDK's transactions stay hidden. Default: false.
    */
-  readonly uncommitted?: boolean | undefined;
+  readonly uncommitted?: Uncommitted | undefined;
   /**
    * Begin with an empty run that contains the first offset, if the first batch does not reveal it:
    * that batch may start earlier, or not exist yet. Default: false.
@@ -91,8 +92,8 @@ export function placeOf(offset: number, { start, history, archive }: LogState): 
 }
 
 /** The position at which a read stops at present. */
-export function endFor({ uncommitted }: Pick<ReadOptions, 'uncommitted'>, state: LogState): LogPosition {
-  return uncommitted ? state.applied : state.stableEnd;
+export function endFor({ uncommitted = false }: Pick<ReadOptions, 'uncommitted'>, state: LogState): LogPosition {
+  return state.endFor(uncommitted);
 }
 
 /** The progress of one read, which passes from source to source. */

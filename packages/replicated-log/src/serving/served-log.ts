@@ -26,7 +26,14 @@ import type { ReadOptions } from '../read/read.js';
 import type { Reader } from '../read/reader.js';
 import type { LogState } from '../state/log-state.js';
 import type { TimeRange } from '../state/time-ranges.js';
-import { type Marker, type OpenTransaction, requireMarker, transactionOf } from '../transactions/marker.js';
+import {
+  type Marker,
+  type OpenTransaction,
+  requireMarker,
+  type Transaction,
+  transactionOf,
+} from '../transactions/marker.js';
+import { stopsAt, type Uncommitted } from '../transactions/visibility.js';
 import type { Administration, LogDescription, TrimOptions } from './administration.js';
 
 /** The Raft member, without the operations that only the log itself may use. */
@@ -194,6 +201,15 @@ export class ServedLog {
    */
   get stableEndOffset(): number {
     return this.#with.state.stableEnd.nextOffset;
+  }
+
+  /** The open transaction at whose first record a read stops, and that offset. */
+  blockerOf(uncommitted: Uncommitted): (Transaction & { readonly firstOffset: number }) | undefined {
+    const { state } = this.#with;
+    const { nextOffset: firstOffset } = state.endFor(uncommitted);
+    if (firstOffset >= this.endOffset) return undefined;
+    const first = state.transactions?.open.find((open) => stopsAt(open, uncommitted));
+    return first && { ...transactionOf(first), firstOffset };
   }
 
   /** @internal Whether the log still knows of a transaction. It forgets one with its producer. */

@@ -14,6 +14,7 @@ import type { ProducerTable } from '../producers/producer-table.js';
 import { PlacedBatch } from '../producers/producer-window.js';
 import type { RequestTable } from '../producers/request-table.js';
 import { TransactionTable } from '../transactions/transaction-table.js';
+import type { Uncommitted } from '../transactions/visibility.js';
 import { type DerivedState, decodeState, encodeState } from './derived-state.js';
 import {
   type Copies,
@@ -138,8 +139,14 @@ export class LogState {
 
   /** The point up to which records are served: before the first batch of an open transaction. */
   get stableEnd(): LogPosition {
-    if (this.#transactions === undefined) return this.#applied;
-    const { aborted, beforeOpen = this.#applied } = this.#transactions;
+    return this.endFor(false);
+  }
+
+  /** The point at which a read stops at present. */
+  endFor(uncommitted: Uncommitted): LogPosition {
+    if (this.#transactions === undefined || uncommitted === true) return this.#applied;
+    const { aborted } = this.#transactions;
+    const beforeOpen = this.#transactions.beforeOpen(uncommitted) ?? this.#applied;
     // A snapshot may tell of a page that has not arrived, or of a trim before a transaction's end.
     if (aborted.lastPageIndex > this.#applied.index || beforeOpen.index < this.#start.index) return this.#start;
     return beforeOpen.index < this.#applied.index ? beforeOpen : this.#applied;

@@ -16,7 +16,7 @@ export interface SavedRanges {
 export type Offsets = Pick<AbortedRange, 'firstOffset' | 'endOffset'>;
 
 /** Maximum size of a range or of a page's place as JSON. */
-export const rangeBytesMax = 100;
+export const rangeBytesMax = 112;
 const none: SavedRanges = { ranges: [], pages: [] };
 
 /**

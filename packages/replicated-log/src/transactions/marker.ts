@@ -38,6 +38,8 @@ export interface AbortedRange {
   readonly producerId: number;
   readonly firstOffset: number;
   readonly endOffset: number;
+  /** Absent for the SDK, and in all ranges stored by release 0.5.0 or earlier, which ignore it. */
+  readonly isKafka?: true;
 }
 
 /** The body of a marker's batch. */

@@ -5,6 +5,7 @@ import { jsonBytesOf } from '../json-bytes.js';
 import { producersMaxDefault } from '../producers/producer-table.js';
 import { AbortedRanges, rangeBytesMax, type SavedRanges } from './aborted-ranges.js';
 import { type StoredMarker, type Transaction, transactionOf } from './marker.js';
+import { isOfKafka, stopsAt, type Uncommitted } from './visibility.js';
 
 /** An open transaction, with its batches in this log. */
 export interface Begun extends Transaction {
@@ -71,9 +72,10 @@ export class TransactionTable {
     return [...all.filter(({ before }) => before), ...all.filter(({ before }) => !before)];
   }
 
-  /** The position before the earliest batch of all open transactions, if they have one. */
-  get beforeOpen(): LogPosition | undefined {
-    for (const { before } of this.#open.values()) if (before !== undefined) return before;
+  /** The position before the earliest batch of the open transactions at which a read stops. */
+  beforeOpen(uncommitted: Uncommitted): LogPosition | undefined {
+    for (const open of this.#open.values())
+      if (open.before !== undefined && stopsAt(open, uncommitted)) return open.before;
     return undefined;
   }
 
@@ -139,10 +141,12 @@ export class TransactionTable {
     }
   }
 
-  #end({ producerId, before, endOffset }: Begun, isCommitted: boolean): void {
+  #end(open: Begun, isCommitted: boolean): void {
+    const { producerId, before, endOffset } = open;
+    const kind = isOfKafka(open) && ({ isKafka: true } as const);
     this.#open.delete(producerId);
     if (isCommitted) this.#keptEnd = Math.max(this.#keptEnd, endOffset);
-    else if (before !== undefined) this.aborted.add({ producerId, firstOffset: before.nextOffset, endOffset });
+    else if (before !== undefined) this.aborted.add({ producerId, firstOffset: before.nextOffset, endOffset, ...kind });
   }
 
   #remember(ended: Ended): void {

@@ -12,7 +12,7 @@ export class Transactional {
   readonly #log: () => ServedLog;
   readonly #id: string;
 
-  /** @param id one letter */
+  /** @param id its first letter chooses the producer id */
   constructor(logs: Logs, log: ServedLog | (() => ServedLog), id: string) {
     this.#logs = logs;
     this.#log = typeof log === 'function' ? log : () => log;

@@ -6,6 +6,7 @@ import {
   type ReadOptions,
   type ReplicatedLog,
   type ReplicatedLogSettings,
+  randomSdkId,
   type ServedLog,
 } from '../../src/index.js';
 import { textOf } from '../compaction/keyed-logs.js';
@@ -63,6 +64,22 @@ describe.each([
     await logs.settle();
     for (const member of logs.logs) expect(await served(logs, logOf(member!))).toBe('0:p=1 2:b=1 3:p=2 6:a=4');
     expect(await read({ from: { offset: 5 } })).toBe('6:a=4');
+  });
+
+  test("shows only Kafka's uncommitted records to a Kafka reader, also from pages", async () => {
+    const { logs, log, a, plain, read } = await started({ pageRanges: 2 });
+    const sdk = new Transactional(logs, log, randomSdkId({ uint32: () => 7 }));
+    for (const at of [1, 2, 3]) {
+      await a.run('abort', `a=${at}`);
+      await sdk.run('abort', `s=${at}`);
+    }
+    await a.begin('a=4');
+    await sdk.begin('s=4');
+    await plain('p=1');
+    expect(await read({ uncommitted: 'kafka' })).toBe('0:a=1 2:a=2 4:a=3 6:a=4');
+    expect(log.blockerOf('kafka')).toMatchObject({ firstOffset: 7 });
+    await sdk.mark('commit');
+    expect(await read({ uncommitted: 'kafka' })).toBe('0:a=1 2:a=2 4:a=3 6:a=4 7:s=4 8:p=1');
   });
 
   test('counts the last records, and not the offsets of aborted ones', async () => {

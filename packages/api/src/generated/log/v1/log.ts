@@ -303,7 +303,11 @@ export interface ReadRequest {
    * Also read the records of open transactions, and those of aborted ones that the log still
    * stores. Absent: the read stops at the stable end, before the oldest open transaction.
    */
-  uncommitted?: boolean | undefined;
+  uncommitted?:
+    | boolean
+    | undefined;
+  /** The same, but only for the transactions of Kafka's producers. Replaces `uncommitted`. */
+  uncommittedOfKafka?: boolean | undefined;
 }
 
 export interface ReadResponse {
@@ -357,7 +361,7 @@ export interface ReadResponse {
   logEndOffset?:
     | bigint
     | undefined;
-  /** That transaction. Absent with `uncommitted`. */
+  /** The open transaction before which this read stops. Absent with `uncommitted`. */
   blockedBy?:
     | BlockingTransaction
     | undefined;
@@ -1519,6 +1523,7 @@ function createBaseReadRequest(): ReadRequest {
     acceptsPauses: undefined,
     acceptsBlanks: undefined,
     uncommitted: undefined,
+    uncommittedOfKafka: undefined,
   };
 }
 
@@ -1591,6 +1596,9 @@ export const ReadRequest: MessageFns<ReadRequest> = {
     }
     if (message.uncommitted !== undefined) {
       writer.uint32(224).bool(message.uncommitted);
+    }
+    if (message.uncommittedOfKafka !== undefined) {
+      writer.uint32(232).bool(message.uncommittedOfKafka);
     }
     return writer;
   },
@@ -1760,6 +1768,14 @@ export const ReadRequest: MessageFns<ReadRequest> = {
             message.uncommitted = reader.bool();
             continue;
           }
+          case 29: {
+            if (tag !== 232) {
+              break;
+            }
+
+            message.uncommittedOfKafka = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1823,6 +1839,7 @@ export const ReadRequest: MessageFns<ReadRequest> = {
     message.acceptsPauses = object.acceptsPauses ?? undefined;
     message.acceptsBlanks = object.acceptsBlanks ?? undefined;
     message.uncommitted = object.uncommitted ?? undefined;
+    message.uncommittedOfKafka = object.uncommittedOfKafka ?? undefined;
     return message;
   },
 };

@@ -65,7 +65,11 @@ export interface FindTimeRequest {
     | number
     | undefined;
   /** Also search the records that an open transaction holds back. */
-  uncommitted?: boolean | undefined;
+  uncommitted?:
+    | boolean
+    | undefined;
+  /** The same, but only for the transactions of Kafka's producers. Replaces `uncommitted`. */
+  uncommittedOfKafka?: boolean | undefined;
 }
 
 export interface FindTimeResponse {
@@ -619,7 +623,7 @@ export const GetBoundsResponse: MessageFns<GetBoundsResponse> = {
 };
 
 function createBaseFindTimeRequest(): FindTimeRequest {
-  return { log: "", logId: undefined, time: undefined, uncommitted: undefined };
+  return { log: "", logId: undefined, time: undefined, uncommitted: undefined, uncommittedOfKafka: undefined };
 }
 
 export const FindTimeRequest: MessageFns<FindTimeRequest> = {
@@ -635,6 +639,9 @@ export const FindTimeRequest: MessageFns<FindTimeRequest> = {
     }
     if (message.uncommitted !== undefined) {
       writer.uint32(32).bool(message.uncommitted);
+    }
+    if (message.uncommittedOfKafka !== undefined) {
+      writer.uint32(40).bool(message.uncommittedOfKafka);
     }
     return writer;
   },
@@ -684,6 +691,14 @@ export const FindTimeRequest: MessageFns<FindTimeRequest> = {
             message.uncommitted = reader.bool();
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.uncommittedOfKafka = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -705,6 +720,7 @@ export const FindTimeRequest: MessageFns<FindTimeRequest> = {
     message.logId = object.logId ?? undefined;
     message.time = object.time ?? undefined;
     message.uncommitted = object.uncommitted ?? undefined;
+    message.uncommittedOfKafka = object.uncommittedOfKafka ?? undefined;
     return message;
   },
 };
