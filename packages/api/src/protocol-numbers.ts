@@ -113,7 +113,7 @@ export const protocolNumbers = {
   transactions: 17,
   /** @internal Dead-letter logs that are restored together with their source. */
   restoredLetters: 18,
-  /** Partitioned logs that record whether all keys are where their hash puts them. */
+  /** Compacted logs that refuse a key in another partition than that of its hash. */
   keyPlacement: 19,
   /** Shares, kept jobs and notes of workers that order only the records with a key. */
   orderedConcurrency: 19,
