@@ -140,9 +140,12 @@ describe('events', () => {
     expect((await (await open('short', 3, id))('reset')).data).toContain('created again');
   });
 
-  it('need all partitions for as long as they last, and a lookup only its own', async () => {
-    const log = await client.partitioned('private', 2);
+  it('need all partitions for as long as they last, and a lookup those that it reads', async () => {
+    const log = await client.partitioned('private', 2, { compact: true });
     await log.append(bytes('1'), { key: 'a' });
+    await expect
+      .poll(() => client.logs.describe('private'), { timeout: 60_000 })
+      .toMatchObject({ keyPlacement: 'hash' });
     const { token } = await client.logs.createToken({ logs: 'private', allow: 'consume' });
     const until = await open('private');
     await until('ready');
@@ -150,7 +153,8 @@ describe('events', () => {
     await until('expired');
     const urls = ['/events/private', '/values/private?key=d', '/values/private?key=a'];
     expect(await Promise.all(urls.map(statusOf))).toEqual([401, 401, 200]);
-    expect(await statusOf('/values/private?key=a&partitions=all')).toBe(401);
+    await client.logs.change('private', { keyPlacement: 'any' });
+    expect(await statusOf('/values/private?key=a')).toBe(401);
     expect((await (await open(`private?access_token=${token}`))('ready')).records).toHaveLength(1);
   });
 });
@@ -185,10 +189,14 @@ describe('a lookup', () => {
     expect(await client.lookup('uneven', key)).toMatchObject({ log: 'uneven/1' });
   });
 
-  it('searches all partitions on request', async () => {
+  it('searches all partitions, and ignores the tombstone that removes a replaced copy', async () => {
     await (await client.partitioned('mixed', 2)).partitionOf('d').append(bytes('1'), { key: 'a' });
-    const urls = ['', '&partitions=all', '&partitions=2'].map((more) => `/values/mixed?key=a${more}`);
-    expect(await Promise.all(urls.map(statusOf))).toEqual([404, 200, 400]);
+    expect(await text(await get('/values/mixed?key=a'))).toBe('1');
+    await using table = await client.table('mixed');
+    await table.set('a', bytes('2'));
+    expect(await text(await get('/values/mixed?key=a'))).toBe('2');
+    const { records } = await (await open('mixed'))('ready');
+    expect(records).toContainEqual(expect.objectContaining({ key: 'a', tombstone: true, local: true }));
   });
 
   it('tells a missing key from a missing log or permission', async () => {

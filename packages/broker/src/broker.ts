@@ -3,8 +3,9 @@ import type { Marker } from '@commitlog/replicated-log';
 import type { Logger, Random } from '@commitlog/runtime';
 import { AppendScheduler } from './append/scheduler.js';
 import type { MarkedLog, WaitObserver } from './calls/append-types.js';
-import type { Caller } from './calls/call.js';
+import type { Call, Caller } from './calls/call.js';
 import type { SessionOptions } from './calls/permissions.js';
+import type { CheckedKeys } from './calls/read-types.js';
 import { Rates, type RatesComponents } from './quotas/rates.js';
 import { Throttle, type Traffic } from './quotas/throttle.js';
 import { KeyLookups } from './reads/key-lookups.js';
@@ -15,6 +16,7 @@ import { Admission } from './requests/admission.js';
 import { LogMarkers } from './requests/log-markers.js';
 import { LogRequests } from './requests/log-requests.js';
 import { OpenAttempts } from './requests/open-attempts.js';
+import { PlacementChecks } from './requests/placement-checks.js';
 import { StreamUses, type StreamUsesComponents } from './requests/stream-uses.js';
 import { LogLeaders } from './routing/log-leaders.js';
 import type { LogRouterComponents } from './routing/log-router.js';
@@ -32,7 +34,7 @@ export interface BrokerComponents
   /** Tells the leader of the catalog that clients have used these logs. */
   readonly reportUse: StreamUsesComponents['report'];
   readonly random: Random;
-  /** Gets the warnings about producers with another partitioner. Default: none. */
+  /** Gets refused misplaced keys, and failed checks for them. Default: none. */
   readonly logger?: Pick<Logger, 'warn'>;
   /** For metrics. Default: none. */
   readonly observeWait?: WaitObserver | undefined;
@@ -45,12 +47,16 @@ export class Broker {
   readonly #parts: SessionComponents;
   readonly #uses: StreamUses;
   readonly #markers: LogMarkers;
+  readonly #strayKeys: StrayKeys;
+  readonly #placements: PlacementChecks;
 
   constructor(components: BrokerComponents) {
     this.rates = new Rates(components);
     const routed = { ...components, router: new LogRouter(components) };
     this.#uses = new StreamUses({ clock: components.clock, report: components.reportUse });
-    const admission = new Admission({ ...routed, uses: this.#uses });
+    this.#strayKeys = new StrayKeys(routed);
+    this.#placements = new PlacementChecks({ ...routed, strayKeys: this.#strayKeys });
+    const admission = new Admission({ ...routed, uses: this.#uses, placements: this.#placements });
     const scheduler = new AppendScheduler(routed);
     const reader = new LogReader(routed);
     this.#markers = new LogMarkers({ ...routed, admission, scheduler });
@@ -65,7 +71,7 @@ export class Broker {
       reader,
       times: new TimeSearches({ ...routed, reader }),
       keys: new KeyLookups({ ...routed, reader }),
-      strayKeys: new StrayKeys(routed),
+      strayKeys: this.#strayKeys,
       requests: new LogRequests({ ...routed, admission, scheduler }),
     };
   }
@@ -88,6 +94,11 @@ export class Broker {
     return this.#markers.mark(log, marker, { signal, timesForwarded });
   }
 
+  /** Searches a partition for misplaced keys, for another node. Checks no permission. @internal */
+  checkKeys(call: Call, fromOffset: number, caller: Caller): Promise<CheckedKeys> {
+    return this.#strayKeys.check(call, fromOffset, caller);
+  }
+
   /** Opens a throttle, through which a front end passes the records of a client. @internal */
   throttle(traffic: Traffic, caller: Caller): Throttle {
     return new Throttle(traffic, caller, { rates: this.rates, clock: this.#parts.clock });
@@ -96,6 +107,7 @@ export class Broker {
   /** Stops the work in the background. Calls end with the signals of their callers. */
   stop(): void {
     this.#uses.stop();
+    this.#placements.stop();
     this.rates.stop();
   }
 }

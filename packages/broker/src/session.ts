@@ -230,7 +230,7 @@ export class Session {
 
   /**
    * Finds the newest record of a key in a log or a partitioned log, among all acknowledged ones.
-   * Needs `consume` only for the partitions that it searches.
+   * Needs `consume` for all partitions, unless the log refuses misplaced keys.
    *
    * @throws ApiError `RESOURCE_EXHAUSTED` if `bytesMax` is not enough for an answer
    */

@@ -77,6 +77,8 @@ export interface SystemCatalogComponents
   readonly isPartitioning?: () => boolean;
   /** Whether all nodes know logs that grow. Default: true. */
   readonly hasGrowth?: () => boolean;
+  /** Whether all nodes know the placement of keys. Default: true. */
+  readonly hasKeyPlacement?: () => boolean;
   /** Whether all nodes know logs that are restored. Default: true. */
   readonly hasRestores?: () => boolean;
   /** @internal Whether all nodes can restore the dead letters of such logs. Default: true. */

@@ -13,6 +13,7 @@ export type {
   CatalogEntry,
   CatalogLog,
   CatalogReplica,
+  KeyPlacement,
   LogArchive,
   LogCompaction,
   LogFork,

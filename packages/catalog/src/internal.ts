@@ -15,6 +15,7 @@ export { searchNames } from './logs/name-search.js';
 export { partitionNames } from './logs/partitions.js';
 export { RestoredReplicas } from './offline/restored-replicas.js';
 export { logsIn } from './offline/stored-logs.js';
+export { keyPlacementOf, refusesMisplacedKeys, withKeyFence } from './partitioned/key-placement.js';
 export { groupOf, isOnlyOn } from './placement/logs-health.js';
 export { preferredLeader } from './placement/preferred-leader.js';
 export {

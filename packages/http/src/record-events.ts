@@ -84,7 +84,7 @@ export class RecordEvents implements LiveRead {
 }
 
 /** The fields have the same names as in `commitlog consume --output ndjson`. */
-function recordJson({ partition, offset, timeMs, key, value }: KeyedRecord): object {
+function recordJson({ partition, offset, timeMs, key, value, isLocal }: KeyedRecord): object {
   const json: Record<string, unknown> = { partition, offset, timeMs };
   const add = (name: string, bytes: Buffer): void => {
     if (isUtf8(bytes)) json[name] = bytes.toString();
@@ -93,5 +93,6 @@ function recordJson({ partition, offset, timeMs, key, value }: KeyedRecord): obj
   if (key !== undefined) add('key', key);
   if (value === undefined) json.tombstone = true;
   else add('value', value);
+  if (isLocal) json.local = true;
   return json;
 }

@@ -37,13 +37,12 @@ export class RecordRoutes {
   async sendValue(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
     const { caller } = await admit(reply, request.headers, new AbortController(), this.#with);
     requireNotLoadedAsCode(request.headers);
-    const name = nameOf(request, ['key', 'partitions']);
+    const name = nameOf(request, ['key']);
     // The parsed query has only keys that are UTF-8.
     const [, text] = /[?&]key=([^&]*)/.exec(request.url) ?? [];
     if (text === undefined) throw new HttpError(400, 'the key is missing: add ?key=<key> after the name of the log');
     const key = decodeKey('the parameter key', text.replaceAll('+', ' '));
-    const options = { allPartitions: wantsAllPartitions(request) };
-    const found = await this.#with.records.findValue(name, key, caller, options).catch((error: unknown) => {
+    const found = await this.#with.records.findValue(name, key, caller).catch((error: unknown) => {
       throw refusalOf(error, caller.signal);
     });
     if (found === undefined)
@@ -98,13 +97,6 @@ function nameOf({ params, query, routeOptions }: FastifyRequest, parameters: rea
     );
   }
   return name;
-}
-
-/** @throws HttpError for another value than `all` */
-function wantsAllPartitions({ query }: FastifyRequest): boolean {
-  const { partitions } = query as { readonly partitions?: string };
-  if (partitions === undefined || partitions === 'all') return partitions === 'all';
-  throw new HttpError(400, `the parameter partitions: expected all, got ${JSON.stringify(partitions)}`);
 }
 
 /** An `EventSource` cannot send headers, so its token is in the URL (RFC 6750, section 2.3). */

@@ -9,16 +9,10 @@ export interface RecordStore {
   /** The first page comes at once, and has no records. The caller's signal ends the iteration. */
   follow(name: string, start: RecordsStart, caller: Caller): AsyncIterable<RecordPage>;
   /**
-   * @param options `allPartitions` also searches those that the key's hash does not select
    * @returns `undefined` if the key has no record, or was deleted
    * @throws StreamError `too-large` if the search has ended without an answer
    */
-  findValue(
-    name: string,
-    key: Uint8Array,
-    caller: Caller,
-    options?: { readonly allPartitions: boolean },
-  ): Promise<FoundValue | undefined>;
+  findValue(name: string, key: Uint8Array, caller: Caller): Promise<FoundValue | undefined>;
 }
 
 export interface RecordsStart {
@@ -50,6 +44,8 @@ export interface KeyedRecord {
   readonly key: Buffer | undefined;
   /** `undefined` for a tombstone. */
   readonly value: Buffer | undefined;
+  /** A tombstone that deletes its key only in this partition. Default: false. */
+  readonly isLocal?: boolean;
 }
 
 export interface FoundValue {

@@ -61,6 +61,22 @@ export function isTombstone(record: Pick<RecordView, 'value' | 'headers'>): bool
 }
 
 /**
+ * The header of a tombstone that only removes a key's copy from one partition. Any other tombstone
+ * also replaces the older values in other partitions, as a value does.
+ */
+export const localNullHeader: { readonly key: string; readonly value: Buffer } = {
+  key: nullHeader,
+  value: Buffer.from('local'),
+};
+
+/** Whether a record is a tombstone with {@link localNullHeader}. */
+export function isLocalTombstone({ value, headers }: Pick<RecordView, 'value' | 'headers'>): boolean {
+  return (
+    value.length === 0 && headers.some((each) => each.key === nullHeader && each.value?.equals(localNullHeader.value))
+  );
+}
+
+/**
  * Whether a reader may have a value whose tombstone it will never get. It must then read the log
  * again from the start.
  *

@@ -22,8 +22,10 @@ export { addedCountOf, carriedAppend, carriedRestoration } from './carried.js';
 export { checkBatch, checkHeader } from './check.js';
 export {
   type CompactionView,
+  isLocalTombstone,
   isStub,
   isTombstone,
+  localNullHeader,
   mayHaveMissedDeletion,
   neverCompacted,
   tombstoneMsDefault,

@@ -8,7 +8,7 @@ import { Buffer } from 'node:buffer';
 import { ApiError } from '@commitlog/api';
 import type { Session } from '@commitlog/broker';
 import type { ShownRecord, ValuesAnswer } from '@commitlog/console';
-import { isTombstone, type RecordView, recordsFrom } from '@commitlog/record';
+import { isLocalTombstone, isTombstone, type RecordView, recordsFrom } from '@commitlog/record';
 import { hasErrorCode, sleep } from '@commitlog/runtime';
 import { LogScan } from './log-scan.js';
 import { eachPartition, type NamedLog, namedLog } from './named-log.js';
@@ -53,6 +53,10 @@ class ValueScan {
   readonly #isWanted: (key: Buffer) => boolean;
   /** By key, the newest first. One beyond the limit shows that there are more. */
   #rows = new Map<string, ShownRecord>();
+  /** The time of each key's newest tombstone, which also replaces values in other partitions. */
+  readonly #deletedMs = new Map<string, number>();
+  /** The time of the newest row that was left out for the limit. Tombstones may free its place. */
+  #omittedMs = Number.NEGATIVE_INFINITY;
   #readBytes = 0;
   #keyBytes = 0;
 
@@ -79,7 +83,7 @@ class ValueScan {
       const [next] = partitions.filter(({ scan }) => scan.remaining > 0).sort((a, b) => b.reachedMs - a.reachedMs);
       // Another partitioner may have written a newer value of an older row to that partition.
       const certain = [...this.#rows].filter(([, { timeMs }]) => next === undefined || timeMs >= next.reachedMs);
-      const hasMore = certain.length > this.#limit;
+      const hasMore = certain.length > this.#limit || this.#omittedMs > (next?.reachedMs ?? 0);
       const isSpent =
         this.#readBytes >= budget.readBytes || this.#keyBytes >= keyMemory.bytesMax || clock.monotonicMs() >= endMs;
       if (next === undefined || hasMore || isSpent) {
@@ -102,7 +106,8 @@ class ValueScan {
     const sorted = [...this.#rows].sort(
       ([, a], [, b]) => b.timeMs - a.timeMs || (a.partition ?? 0) - (b.partition ?? 0),
     );
-    this.#rows = new Map(sorted.slice(0, this.#limit + 1));
+    this.#omittedMs = Math.max(this.#omittedMs, sorted[this.#limit + 1]?.[1].timeMs ?? this.#omittedMs);
+    this.#rows = new Map(sorted.slice(0, this.#limit + 1).filter(([, { timeMs }]) => timeMs >= this.#omittedMs));
   }
 
   #visit(record: RecordView, partition: Partition): void {
@@ -112,9 +117,15 @@ class ValueScan {
     if (partition.metKeys.has(key)) return;
     partition.metKeys.add(key);
     this.#keyBytes += key.length + keyMemory.overheadBytes;
-    // As in a table of the SDK, a tombstone deletes only in its partition, and the last value wins.
-    const isNewest = record.appendTime >= (this.#rows.get(key)?.timeMs ?? 0);
-    if (isNewest && !isTombstone(record)) this.#rows.set(key, this.#rowOf(record, partition.index));
+    // As in a table of the SDK, the record that was appended last counts.
+    const { appendTime } = record;
+    const rowMs = this.#rows.get(key)?.timeMs ?? 0;
+    if (isLocalTombstone(record) || appendTime < Math.max(rowMs, this.#deletedMs.get(key) ?? 0)) return;
+    if (!isTombstone(record)) this.#rows.set(key, this.#rowOf(record, partition.index));
+    else if (appendTime > rowMs) {
+      this.#rows.delete(key);
+      this.#deletedMs.set(key, appendTime);
+    }
   }
 
   /** The key that equals the search comes first. It is looked up if the scan may have missed it. */

@@ -9,7 +9,7 @@ import type { AddressOf } from './listener.js';
 import { growthOf } from './log-messages.js';
 import type { LogSizes } from './log-sizes.js';
 import type { QuotaHandlers } from './quota-handlers.js';
-import { settingsOf, wantedRestoreOf } from './settings-messages.js';
+import { chosenPlacementOf, settingsOf, wantedRestoreOf } from './settings-messages.js';
 
 export interface LogsServiceComponents extends CreateTokenComponents {
   readonly broker: Pick<Broker, 'session' | 'throttle'>;
@@ -116,9 +116,10 @@ export function logsService(components: LogsServiceComponents): Handlers<typeof 
       return { ...keys, ...(nextOffset !== undefined && { nextOffset: BigInt(nextOffset) }) };
     },
 
-    async findKey({ name, key, maxBytes, allPartitions }, context) {
+    async findKey({ name, key, maxBytes, allPartitions, notBeforeMs }, context) {
       const bytesMax = maxBytes === undefined ? undefined : Number(maxBytes);
-      const found = await broker.session(context).findKey(name, key, { bytesMax, allPartitions }).catch(withLeader);
+      const options = { bytesMax, notBeforeMs: Number(notBeforeMs ?? 0) };
+      const found = await broker.session(context).findKey(name, key, options).catch(withLeader);
       if (found !== undefined) await broker.throttle('grpcRead', context).pass(found.batch.length);
       return { found, allPartitions };
     },
@@ -161,6 +162,7 @@ export function logsService(components: LogsServiceComponents): Handlers<typeof 
       const changed = await logsOf(context).partitioned.change(name, settingsOf(request), {
         unchangedSince,
         enablesCompaction,
+        keyPlacement: chosenPlacementOf(request.keyPlacement),
       });
       return { partitioned: describedPartitioned(changed) };
     },
@@ -268,8 +270,10 @@ function described(log: CatalogLog): logsV1.LogDescription {
 
 function describedPartitioned(log: PartitionedLog): logsV1.PartitionedLogDescription {
   const { name, id, count: partitions, hash, settings, contentType = defaultContentType, createdMs, deletedMs } = log;
+  const placement = log.keyPlacement?.state;
   return {
     ...{ name, id, partitions, hash, contentType },
+    ...((placement === 'hash' || placement === 'any') && { keyPlacement: placement }),
     growth: growthOf(log),
     restore: describedRestore(log),
     ...describedSettings(settings),

@@ -9,7 +9,7 @@ type Definition = typeof requestsV1.RequestServiceDefinition;
 
 /** HTTP requests, seals and markers that other nodes pass on. */
 export function requestService(
-  broker: Pick<Broker, 'session' | 'mark'>,
+  broker: Pick<Broker, 'session' | 'mark' | 'checkKeys'>,
   seals: { deliver(request: requestsV1.SealRequest): Promise<boolean> },
 ): Handlers<Definition> {
   return {
@@ -23,6 +23,8 @@ export function requestService(
       const options = { uncommitted: uncommittedOfKafka ? 'kafka' : uncommitted } as const;
       return { found: await session.findTime({ log, logId }, time ?? 'highest', options) };
     },
+    checkKeys: ({ log, logId, fromOffset }, context) =>
+      broker.checkKeys({ log, logId }, fromOffset, checkedElsewhere(context, log)),
     seal: async (request) => ({ isSealed: await seals.deliver(request) }),
   };
 }

@@ -33,6 +33,13 @@ export function settingsOf({
   };
 }
 
+/** @throws ApiError `INVALID_REQUEST` */
+export function chosenPlacementOf(choice: string | undefined): 'any' | 'auto' | undefined {
+  if (choice === undefined || choice === 'any' || choice === 'auto') return choice;
+  const message = `key_placement: expected any or auto, got ${JSON.stringify(choice.slice(0, 64))}`;
+  throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'key_placement' } });
+}
+
 export function wantedRestoreOf({
   name,
   source,
@@ -55,6 +62,7 @@ function partitionedOf(described: logsV1.PartitionedLogDescription): NonNullable
     ...{ count, hash: hash as PartitionHash, settings: allSettingsOf(described) },
     ...(growth?.earlierCounts.length && { earlierCounts: growth.earlierCounts }),
     ...(contentType !== defaultContentType && contentType !== '' && { contentType }),
+    ...(described.keyPlacement === 'any' && { keyPlacement: { state: 'any', epoch: 1 } }),
   };
 }
 

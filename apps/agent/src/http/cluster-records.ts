@@ -19,10 +19,10 @@ export function clusterRecords(broker: Pick<Broker, 'session'>, clock: Clock): R
       }
     },
 
-    async findValue(name, key, caller, options) {
+    async findValue(name, key, caller) {
       const session = broker.session(httpCaller(caller, clock.wallMs() + requestMsMax));
       try {
-        const found = await session.findKey(name, key, options);
+        const found = await session.findKey(name, key);
         const [record] = found ? records(found.batch) : [];
         if (found === undefined || record === undefined || isTombstone(record)) return undefined;
         const entry = await session.names.entryOf(found.log);

@@ -78,6 +78,13 @@ it('shows no value that the unread part of another partition may replace', async
   expect(await log.values()).toEqual({ rows: ['busy=1'], hasMore: false, unread: 501 });
 });
 
+it('shows no value that a tombstone in another partition has replaced', async () => {
+  const log = new Customers().append(1, 'a=1', 'b=1', 'c=1', 'd=1', 'e=1').append(0, 'd', 'e', ...busy);
+  expect(await log.values()).toMatchObject({ rows: ['busy=1', 'c=1', 'b=1', 'a=1'], hasMore: false });
+  // The deleted rows had taken the places of older ones.
+  expect(await log.values('', '2')).toMatchObject({ rows: ['busy=1'], hasMore: true });
+});
+
 it('looks up a whole key that is beyond the budget', async () => {
   const log = new Customers().append(0, 'a=1', 'c', ...busy, 'ab=1');
   log.onStep = () => {

@@ -32,9 +32,16 @@ export function describedLogs(
     deadLetters: letterLogsOf(log, chosen).map((each) => describedLog(each, extentsById.get(each.id), false)),
   }));
   if (partitioned === undefined) return { logs };
-  const { count: partitions, hash, contentType = '', earlierCounts } = partitioned;
+  const { count: partitions, hash, contentType = '', earlierCounts, keyPlacement } = partitioned;
   const growth = earlierCounts && { earlierCounts: [...earlierCounts] };
-  const whole = { ...settingsOf(partitioned), partitions, hash, contentType, growth };
+  const whole = {
+    ...settingsOf(partitioned),
+    partitions,
+    hash,
+    contentType,
+    growth,
+    keyPlacement: keyPlacement?.state,
+  };
   return { logs, partitioned: logsV1.PartitionedLogDescription.fromPartial(whole) };
 }
 

@@ -71,7 +71,12 @@ function partitionOf(
   const whole = partitioned.get(name) ?? log;
   const { contentType, createTimeMs: createdMs } = whole;
   const settings = settingsOf(whole);
-  const optional = { ...(contentType && { contentType }), ...(earlierCounts && { earlierCounts }) };
+  const takesAny = partitioned.get(name)?.keyPlacement === 'any';
+  const optional = {
+    ...(contentType && { contentType }),
+    ...(earlierCounts && { earlierCounts }),
+    ...(takesAny && ({ keyPlacement: { state: 'any', epoch: 1 } } as const)),
+  };
   return { partitionOf: { id, name, count, hash, settings, createdMs, ...optional }, generationEnds };
 }
 

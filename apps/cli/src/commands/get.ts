@@ -11,7 +11,6 @@ import { printerOf } from '../records/record-printer.js';
 
 interface GetOptions extends LogClientOptions {
   readonly base64?: boolean;
-  readonly allPartitions?: boolean;
   readonly maxBytes?: number;
   readonly delimiter: Buffer;
 }
@@ -21,13 +20,12 @@ export function getCommand(parent: Command, invocation: Invocation): void {
     .description('print the newest value of a key')
     .argument('<key>', 'the key, as text')
     .option('--base64', 'the key is given in base64, as in keyBase64 of consume')
-    .option('--all-partitions', 'also search where another partitioner may have written the key')
     .option('--max-bytes <size>', 'how much of a partition the node may read, up to 4GiB (default: 256MiB)', bytes)
     .addOption(delimiterOption('text after the value'))
     .addHelpText(
       'after',
       `
-The node reads the key's partition from its end. The exit status is 1 if the key is missing or deleted, and 4 if --max-bytes was not enough.
+The node reads the log backwards from its end. The exit status is 1 if the key is missing or deleted, and 4 if --max-bytes was not enough.
 With --json, the output is the record { log, offset, term, timeMs, producerTimeMs, key, headers, value }.
 If a trim may have removed a newer value from a log that has grown, the command warns, and the record has mayBeOutdated.
 
@@ -38,13 +36,13 @@ Examples:
 }
 
 function get(given: string, options: GetOptions, invocation: Invocation): Promise<void> {
-  const { log, base64 = false, allPartitions, maxBytes, delimiter } = options;
+  const { log, base64 = false, maxBytes, delimiter } = options;
   const key = Buffer.from(given, base64 ? 'base64' : 'utf8');
   if (base64 && key.toString('base64') !== given) {
     throw new CommandError('usage', `--base64: expected a key such as "YWI=", found "${visible(given)}"`);
   }
   return withRequests(options, invocation, async (client) => {
-    const record = await client.lookup(log, key, { maxBytes, allPartitions, warn: false });
+    const record = await client.lookup(log, key, { maxBytes, warn: false });
     if (record === undefined) {
       throw new CommandError('key-not-found', `the log "${log}" has no value for the key "${visible(given)}"`);
     }

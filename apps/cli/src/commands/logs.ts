@@ -2,6 +2,7 @@ import { archiveAgeSyntax, parseArchiveAge, partitionHashes } from '@commitlog/a
 import type {
   AdoptOptions,
   Commitlog,
+  LogChange,
   LogDescription,
   LogDetails,
   LogSettings,
@@ -23,7 +24,15 @@ import { withChange, withClient, withRequests } from '../log-client.js';
 import { deletedSources, findPartitioned, folded, largestFirst, listLogs, withSummedSizes } from '../log-lists.js';
 import { awaitChange } from '../pause.js';
 import type { CompactionOfLog } from '../presentation/compaction.js';
-import { described, forksText, kept, logTable, partitionTable, shown } from '../presentation/log-descriptions.js';
+import {
+  described,
+  forksText,
+  kept,
+  keyPlacementText,
+  logTable,
+  partitionTable,
+  shown,
+} from '../presentation/log-descriptions.js';
 import { moment, some } from '../presentation/quantity.js';
 import { withAdmin } from './cluster.js';
 import { confirmCompaction } from './log-compact.js';
@@ -225,6 +234,12 @@ Examples:
         .conflicts('compact'),
     )
     .option('--unordered', "allow any higher number of partitions; workers can then get a key's records out of order")
+    .addOption(
+      new Option(
+        '--key-placement <rule>',
+        'with any, a compacted log accepts each key in any partition, and its lookups search all of them; auto undoes that',
+      ).choices(['any', 'auto']),
+    )
     .option('-y, --yes', 'change the log without asking')
     .addHelpText(
       'after',
@@ -235,8 +250,8 @@ Examples:
   commitlog log change orders --partitions 16
   commitlog log change customers --compact`,
     )
-    .action(async (name: string, options: SettingsOptions & GrowthOptions) => {
-      const { partitions, unordered } = options;
+    .action(async (name: string, options: SettingsOptions & GrowthOptions & Pick<LogChange, 'keyPlacement'>) => {
+      const { partitions, unordered, keyPlacement } = options;
       if (unordered && !partitions) throw new CommandError('usage', '--unordered needs --partitions');
       if (partitions)
         await withClient(options, invocation, (client) => confirmGrowth(name, options, client, invocation));
@@ -248,18 +263,24 @@ Examples:
         });
       }
       await withChange(options, invocation, async ({ logs }) => {
-        if (!partitions && Object.keys(settingsOf(options)).length === 0) {
+        if (!partitions && !keyPlacement && Object.keys(settingsOf(options)).length === 0) {
           const text =
-            'nothing was changed: give --partitions, --replicas, --retention, --max-bytes, --archive-after, --compact, --min-age or --tombstone-age\n';
+            'nothing was changed: give --partitions, --replicas, --retention, --max-bytes, --archive-after, --compact, --min-age, --tombstone-age or --key-placement\n';
           return print({ json: shown(await logs.describe(name)), text });
         }
-        const log = await logs.change(name, (before) => ({ ...settingsOf(options, before), partitions, unordered }));
+        const log = await logs.change(name, (before) => ({
+          ...settingsOf(options, before),
+          partitions,
+          unordered,
+          keyPlacement,
+        }));
         warnOfShortRetention(log, invocation);
         const unconfirmed = partitions && (await awaitGrowth(log, logs, invocation));
         const count = partitions ? `${some(partitions, 'partition')}, ` : '';
+        const keys = keyPlacement ? `, keys ${keyPlacementText(log)}` : '';
         print({
           json: { ...shown(log), ...(unconfirmed && { unconfirmed }) },
-          text: `changed the log "${name}": ${count}${some(log.replicas, 'replica')}, ${kept(log)}\n`,
+          text: `changed the log "${name}": ${count}${some(log.replicas, 'replica')}, ${kept(log)}${keys}\n`,
         });
       });
     });

@@ -32,6 +32,7 @@ export function shown({ createTimeMs, expireTimeMs, deleteTimeMs, ...log }: LogD
     ...(log.archive && { archive: log.archive }),
     ...(log.kafka && { kafka: log.kafka }),
     ...(partitions !== undefined && { partitions, hash }),
+    ...(log.keyPlacement && { keyPlacement: log.keyPlacement }),
     ...(log.earlierPartitions && { earlierPartitions: log.earlierPartitions }),
     ...(partition !== undefined && { partition }),
     ...(log.forks && { forks: log.forks }),
@@ -93,6 +94,11 @@ function replicaFacts(log: LogDetails & Partial<Placement>): Facts {
   ];
 }
 
+export function keyPlacementText({ keyPlacement }: LogDescription): string {
+  if (keyPlacement === 'hash') return 'accepted only in the partition of their hash';
+  return `accepted in any partition${keyPlacement === 'any' ? '' : ' so far'}`;
+}
+
 function partitionFacts(log: LogDetails, partitions: number): Facts {
   const { name, hash, replicas, earlierPartitions, logs = [], missing = [] } = log;
   const unconfirmed = unconfirmedOf(log);
@@ -104,6 +110,7 @@ function partitionFacts(log: LogDetails, partitions: number): Facts {
     ...(unconfirmed.length > 0 ? [['waiting', unconfirmedText(unconfirmed)] as const] : []),
     ...missing.map((index) => ['missing', `${partitionName(name, index)}: undelete it, or create it again`] as const),
     ['hash', `${hash}`],
+    ...(log.compaction ? [['keys', keyPlacementText(log)] as const] : []),
     ['replicas', `${replicas} of each partition`],
     ['retention', kept(log)],
     ...different.map((each) => ['except', `${each.name}: ${some(each.replicas, 'replica')}, ${kept(each)}`] as const),

@@ -72,6 +72,7 @@ it('erases keys in each partition that has them', async () => {
 
 it('reports a deletion in other partitions whose line is not in the log', async () => {
   await run('log create ahead --compact --partitions 2 --content-type application/json');
+  await run('log change ahead --key-placement any');
   for (const partition of [0, 1])
     await run(`produce --log ahead/${partition} --format ndjson`, lines({ key: 'ada', value: '1' }));
   const { err } = await run(
@@ -84,6 +85,7 @@ it('reports a deletion in other partitions whose line is not in the log', async 
 
 it('deletes in no partition after another command has taken its name', async () => {
   await run('log create fenced --compact --partitions 2');
+  await run('log change fenced --key-placement any');
   for (const partition of [0, 1])
     await run(`produce --log fenced/${partition} --format ndjson`, lines({ key: 'ada', value: '1' }));
   const command = 'produce --log fenced --format ndjson --name feed';

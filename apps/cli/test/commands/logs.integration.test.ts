@@ -69,7 +69,7 @@ it('a change without settings says that nothing was changed', async () => {
   await run(['log', 'create', 'same', '--replicas', '1']);
   expect(await run(['log', 'change', 'same'])).toMatchObject({
     status: 0,
-    out: 'nothing was changed: give --partitions, --replicas, --retention, --max-bytes, --archive-after, --compact, --min-age or --tombstone-age\n',
+    out: 'nothing was changed: give --partitions, --replicas, --retention, --max-bytes, --archive-after, --compact, --min-age, --tombstone-age or --key-placement\n',
   });
   expect(lastLine((await run(['log', 'change', 'same', '--json'])).out)).toMatchObject({ name: 'same', replicas: 1 });
 });

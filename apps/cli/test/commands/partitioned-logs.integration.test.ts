@@ -134,11 +134,27 @@ it('warns of the older values that a trim brings back, while they exist', async 
     expect(await run(command)).toMatchObject({ status: 0, err: '' });
 });
 
-it('finds a key from another partitioner with --all-partitions', async () => {
+it('finds a key from another partitioner', async () => {
   await outOf('log create mixed --partitions 2');
   await outOf('produce --log mixed/0 --key a', 'stray');
-  expect(await run('get --log mixed a')).toMatchObject({ status: 1 });
-  expect(await outOf('get --log mixed a --all-partitions')).toBe('stray\n');
+  expect(await outOf('get --log mixed a')).toBe('stray\n');
+});
+
+it('refuses a misplaced key in a compacted log until that is lifted, also after a restore', async () => {
+  await outOf('log create placed --compact --partitions 2');
+  await outOf('produce --log placed --key a', 'old');
+  await expect.poll(() => jsonOf('log describe placed'), { timeout: 60_000 }).toMatchObject({ keyPlacement: 'hash' });
+  expect(await outOf('log describe placed')).toMatch(/keys +accepted only in the partition of their hash/);
+  expect((await run('produce --log placed/0 --key a', 'new')).err).toContain('expected a key in partition 1');
+  expect((await run('log change placed/0 --key-placement any')).err).toContain('expected a partitioned log');
+  expect(await outOf('log change placed --key-placement any')).toContain('keys accepted in any partition');
+  await outOf('produce --log placed/0 --key a', 'new');
+  expect(await outOf('get --log placed a')).toBe('new\n');
+
+  const backup = join((await scratch()).dir, 'backup');
+  await outOf(`backup ${backup} --log placed`);
+  await outOf(`log restore placed --from ${backup} --as restored`);
+  expect(await jsonOf('log describe restored')).toMatchObject({ keyPlacement: 'any' });
 });
 
 it('continues the producer of a POST in the next partitions of its key', async () => {

@@ -4,6 +4,7 @@ import { type RecordInput, replayGroupOf } from '@commitlog/record';
 import { hasInvalidKey, isDeletion } from '../append/batch-records.js';
 import { expectedRefusalOf } from '../append/record-refusal.js';
 import { CommitlogError } from '../errors.js';
+import { localCopyOf } from '../public/record.js';
 import { GroupOutput } from './group-output.js';
 import type { LogWorker } from './log-worker.js';
 import { callOutput, type OutputComponents } from './output-calls.js';
@@ -236,7 +237,7 @@ export class StepWriter {
     const deletions = findStray === undefined ? [] : routes.filter(({ record }) => isDeletion(record));
     if (deletions.length === 0) return true;
     const straysOf = async ({ record, partition: home }: Route) =>
-      (await findStray!(record.key!, home)).map((partition) => ({ record, partition }));
+      (await findStray!(record.key!, home)).map((partition) => ({ record: localCopyOf(record), partition }));
     const findAll = () => Promise.all(deletions.map(straysOf));
     const found = await callOutput({ log: this.#init.to, kind: 'open' }, this.#worker, this.#with, findAll);
     if (found === undefined) return false;

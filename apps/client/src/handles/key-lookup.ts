@@ -4,7 +4,6 @@ import { appendTimeOf, isTombstone, records, termOf } from '@commitlog/record';
 import { bufferOf, untilAborted } from '@commitlog/runtime';
 import { askAnyServer } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
-import { CommitlogError } from '../errors.js';
 import { aborted, invalidCall, outdatedValues } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import type { FoundRecord, LookupOptions } from '../public/commitlog.js';
@@ -13,28 +12,25 @@ import { decode } from '../read/log-reading.js';
 const deadlineAdvice =
   'a lookup scans its log, and takes turns with other lookups. If `commitlog cluster status` shows no problem, raise the deadline, make fewer lookups at a time, or use a table';
 
-/** See `Commitlog.lookup`. The server selects the partition. */
+/** See `Commitlog.lookup`. The server selects the partitions. */
 export async function lookUpKey<T>(
   scope: LogScope,
   name: string,
   key: Uint8Array | string,
-  { codec, maxBytes, allPartitions = false, warn = true, signal }: LookupOptions<T> & { readonly codec: Codec<T> },
+  { codec, maxBytes, warn = true, signal }: LookupOptions<T> & { readonly codec: Codec<T> },
 ): Promise<FoundRecord<T> | undefined> {
   if (typeof key !== 'string' && !(key instanceof Uint8Array)) {
     throw invalidCall(`key: expected text or bytes after the name of the log, got ${inspect(key, { depth: 0 })}`);
   }
-  if (typeof allPartitions !== 'boolean')
-    throw invalidCall(`allPartitions: expected true or false, got ${inspect(allPartitions)}`);
   const request = {
     name,
     key: Buffer.from(key),
-    allPartitions,
     maxBytes: maxBytes === undefined ? undefined : BigInt(maxBytes),
   };
   const options = {
     feature: 'look up keys',
     deadlineAdvice,
-    isShortRead: maxBytes === undefined && !allPartitions,
+    isShortRead: maxBytes === undefined,
     signal,
   };
   const asked = askAnyServer(
@@ -42,12 +38,9 @@ export async function lookUpKey<T>(
     (how) => scope.logs.findKey(request, { ...how, ...(signal && { signal }) }),
     options,
   );
-  const { found, allPartitions: hasSearchedAll } = await untilAborted(asked, signal).catch((error: unknown) => {
+  const { found } = await untilAborted(asked, signal).catch((error: unknown) => {
     throw signal?.aborted ? aborted(signal) : error;
   });
-  if (allPartitions && !hasSearchedAll) {
-    throw new CommitlogError('UNSUPPORTED', 'the server cannot search all partitions for a key: upgrade all nodes');
-  }
   if (found === undefined) return undefined;
   const batch = bufferOf(found.batch);
   const [view] = records(batch);

@@ -20,6 +20,7 @@ import type { PartitionedReading, PartitionedReadOptions, ReadOptions } from '..
 import {
   type AppendBatchOptions,
   type AppendOptions,
+  localCopyOf,
   type NewRecord,
   recordOf,
   type Tombstone,
@@ -125,7 +126,7 @@ export class PartitionedView<T> implements PartitionedLog<T> {
     const { count } = router.partitioning;
     return {
       producer,
-      appendStray: (partition, options) => sender.appendTo(partition, tombstoneOf(options, this.#nowMs)),
+      appendStray: (partition, options) => sender.appendTo(partition, localCopyOf(tombstoneOf(options, this.#nowMs))),
       hasGrown: () => router.partitioning.count > count,
     };
   }

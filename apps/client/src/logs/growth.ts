@@ -5,14 +5,14 @@ import type { LogScope } from '../connection/log-scope.js';
 import { featureMissing, isOfEarlierRelease } from '../earlier-releases.js';
 import { invalid } from '../failures.js';
 import type { LogChange, LogDescription } from '../public/logs.js';
-import { changeLog, type LogKind, partitionedLogs } from './log-kinds.js';
+import { type ChangeRequest, changeLog, type LogKind, partitionedLogs } from './log-kinds.js';
 import { describedPartitioned } from './log-messages.js';
 import { requirePartitioning } from './partitions-client.js';
 
 /** The requests of one attempt at `logs.change`. */
 export interface PlannedChange {
   readonly kind: LogKind;
-  readonly request: logsV1.ChangeLogRequest;
+  readonly request: ChangeRequest;
   readonly growth?: logsV1.GrowPartitionedLogRequest;
 }
 
@@ -40,7 +40,8 @@ export async function grow(
   };
   if (
     !growth.dryRun &&
-    (request.replicas ?? request.retention ?? request.compaction ?? request.archive) !== undefined
+    (request.replicas ?? request.retention ?? request.compaction ?? request.archive ?? request.keyPlacement) !==
+      undefined
   ) {
     await ask(true);
     await changeLog(service, { kind: partitionedLogs, request }, how);

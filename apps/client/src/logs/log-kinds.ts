@@ -7,13 +7,15 @@ import { described, describedPartitioned } from './log-messages.js';
 export type LogsService = ServiceClient<typeof logsV1.LogsDefinition>;
 type Method<Request, Result> = (service: LogsService, request: Request, how: CallTimeout) => Promise<Result>;
 
+export type ChangeRequest = logsV1.ChangeLogRequest & Pick<logsV1.ChangePartitionedLogRequest, 'keyPlacement'>;
+
 /**
  * The calls that manage one kind of log, each as one attempt. Released servers have separate
  * methods for partitioned logs, and refuse their names in those for plain logs.
  */
 export interface LogKind {
   readonly list: Method<logsV1.ListLogsRequest, { readonly logs: readonly LogDescription[]; readonly next: string }>;
-  readonly change: Method<logsV1.ChangeLogRequest, LogDescription>;
+  readonly change: Method<ChangeRequest, LogDescription>;
   readonly delete: Method<logsV1.DeleteLogRequest, DeletedLog>;
   readonly undelete: Method<logsV1.UndeleteLogRequest, LogDescription>;
   readonly purge: Method<logsV1.PurgeLogRequest, unknown>;
@@ -58,11 +60,13 @@ export const partitionedLogs: LogKind = {
 /** @throws CommitlogError `UNSUPPORTED` if a server of an earlier release has ignored a setting */
 export async function changeLog(
   service: LogsService,
-  { kind, request }: { readonly kind: LogKind; readonly request: logsV1.ChangeLogRequest },
+  { kind, request }: { readonly kind: LogKind; readonly request: ChangeRequest },
   how: CallTimeout,
 ): Promise<LogDescription> {
   const changed = kind.change(service, request, how);
   const log = await (request.enablesCompaction ? requireEnabledCompaction(changed) : changed);
   if (request.archive?.afterMs !== undefined && log.archive === undefined) throw featureMissing('archive logs');
+  if (request.keyPlacement === 'any' && log.keyPlacement !== 'any')
+    throw featureMissing('choose the placement of keys');
   return log;
 }

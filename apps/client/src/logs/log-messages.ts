@@ -189,6 +189,7 @@ export function describedPartitioned(log: logsV1.PartitionedLogDescription | und
   return {
     ...{ name, id, replicas, contentType, partitions, hash: hash as PartitionHash },
     ...(log.growth && { earlierPartitions: log.growth.earlierCounts }),
+    ...(log.keyPlacement && { keyPlacement: log.keyPlacement as 'hash' | 'any' }),
     state: deleteTimeMs === undefined ? 'active' : 'deleted',
     ...(log.forks && { forks: log.forks }),
     retention: retentionOf(retention),

@@ -25,7 +25,14 @@ import { requireSettings } from '../public/settings.js';
 import type { Token, TokenSettings } from '../public/tokens.js';
 import { compactLogs } from './compaction-runs.js';
 import { grow, type PlannedChange, requireGrowth } from './growth.js';
-import { changeLog, type LogKind, type LogsService, partitionedLogs, plainLogs } from './log-kinds.js';
+import {
+  type ChangeRequest,
+  changeLog,
+  type LogKind,
+  type LogsService,
+  partitionedLogs,
+  plainLogs,
+} from './log-kinds.js';
 import {
   compactionStatusOf,
   described,
@@ -130,13 +137,15 @@ export class LogsClient implements Logs {
   }
 
   async change(name: string, settings: Parameters<Logs['change']>[1]): Promise<LogDescription> {
-    const requestOf = (wanted: LogChange): logsV1.ChangeLogRequest => {
+    const requestOf = (wanted: LogChange): ChangeRequest => {
       requireSettings(wanted, "{ retention: { maxAge: '30d' } }");
       requireOptions('logs.change', wanted);
       requireGrowth(wanted);
-      const { compact } = wanted;
+      const { compact, keyPlacement } = wanted;
+      if (keyPlacement !== undefined && keyPlacement !== 'any' && keyPlacement !== 'auto')
+        throw invalid(`keyPlacement: expected 'any' or 'auto', got ${inspect(keyPlacement)}`);
       const enablesCompaction = typeof compact === 'boolean' ? compact : compact?.enable;
-      return { log: named(name), ...wireSettings(wanted), enablesCompaction };
+      return { log: named(name), ...wireSettings(wanted), enablesCompaction, keyPlacement };
     };
     const describe = this.#describer(name);
     // Refuse wrong arguments before the first call.
@@ -148,6 +157,10 @@ export class LogsClient implements Logs {
       if (wanted.compact === false && log.compaction !== undefined) {
         throw invalid(`compact: "${name}" is compacted, which cannot be turned off. A long minAge keeps its records`);
       }
+      if (wanted.keyPlacement !== undefined && log.partitions === undefined)
+        throw invalid(
+          `keyPlacement: expected a partitioned log, but "${name}" is ${log.partition ? 'only one partition' : 'a plain log'}`,
+        );
       const { partitions = log.partitions, unordered = false, dryRun = false } = wanted;
       if (partitions === log.partitions) return { kind, request };
       return { kind, request, growth: { name, id: log.id, partitions: partitions!, unordered, dryRun } };

@@ -6,7 +6,7 @@ import type { LogScope } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
 import { aborted } from '../failures.js';
 import type { AppendStray, DeletedStrays } from '../public/commitlog.js';
-import { type AppendOptions, tombstoneOf } from '../public/record.js';
+import { type AppendOptions, localCopyOf, tombstoneOf } from '../public/record.js';
 import { CompactionCheck } from './compaction-check.js';
 import type { OpenPartitions } from './partitions-client.js';
 
@@ -92,7 +92,7 @@ export class StrayDeletions {
   /** Resolves when the next round has ended. */
   async #join(record: AppendOptions, home: number, through?: AppendStray): Promise<{ call: Call; deletion: Deletion }> {
     const { signal } = record;
-    const tombstone = tombstoneOf(record, this.#client.components.clock.wallMs());
+    const tombstone = localCopyOf(tombstoneOf(record, this.#client.components.clock.wallMs()));
     const key = Buffer.from(tombstone.key!).toString('latin1');
     const round = this.#roundFor(key);
     const deletion: Deletion = round.deletions.get(key) ?? { key: tombstone.key!, home, calls: [], found: [] };

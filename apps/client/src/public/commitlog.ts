@@ -36,11 +36,6 @@ export interface LookupOptions<T> {
   readonly codec?: Codec<T> | undefined;
   /** How much of a partition the server may read. At most 4 GiB. Default: 256 MiB. */
   readonly maxBytes?: number | undefined;
-  /**
-   * Also searches the partitions to which another partitioner may have written the key, and returns
-   * the value that was appended last. Needs `consume` for all partitions. Default: false.
-   */
-  readonly allPartitions?: boolean | undefined;
   /** Whether a record with `mayBeOutdated` also causes a process warning. Default: true. */
   readonly warn?: boolean | undefined;
   readonly signal?: AbortSignal | undefined;

@@ -168,6 +168,11 @@ export interface LogChange extends LogSettings {
   readonly partitions?: number | undefined;
   /** Allows any higher number. Consumers can then get a key's new records before earlier ones. */
   readonly unordered?: boolean | undefined;
+  /**
+   * With `any`, a compacted partitioned log accepts each key in any partition, and its lookups
+   * search all of them. `auto`, the default of a new log, undoes that.
+   */
+  readonly keyPlacement?: 'any' | 'auto' | undefined;
   /** @internal Only checks that the log can get these partitions. */
   readonly dryRun?: boolean | undefined;
 }
@@ -248,6 +253,11 @@ export interface LogDescription {
   readonly earlierPartitions?: readonly number[];
   /** Only for a partitioned log. */
   readonly hash?: PartitionHash;
+  /**
+   * Only for a partitioned log. `hash`: it refuses a key in another partition than that of its
+   * hash. `any`: it never does. Absent: it accepts such keys, but may change to `hash` by itself.
+   */
+  readonly keyPlacement?: 'hash' | 'any';
   /** Only for a partition. */
   readonly partition?: LogPartition;
 }

@@ -148,7 +148,7 @@ export const optionTables: { readonly [Name in Call]: TableOf<OptionsByCall[Name
     endsAtStableEnd: 'hidden',
   },
   get: { signal: 'signal', forkSource: 'flag', logId: 'value' },
-  lookup: { codec: 'value', maxBytes: 'value', allPartitions: 'flag', warn: 'flag', signal: 'signal' },
+  lookup: { codec: 'value', maxBytes: 'value', warn: 'flag', signal: 'signal' },
   partitioned: partitionedSettings,
   'partitioned.read': { ...anyRead, offsets: 'value', lineages: 'value' },
   consumer: {
@@ -193,7 +193,7 @@ export const optionTables: { readonly [Name in Call]: TableOf<OptionsByCall[Name
   'table.set': {},
   'table.delete': {},
   'logs.create': { ...partitionedSettings, partitions: 'value', ttl: 'value', ifMissing: 'flag' },
-  'logs.change': { ...logSettings, partitions: 'value', unordered: 'flag', dryRun: 'hidden' },
+  'logs.change': { ...logSettings, partitions: 'value', unordered: 'flag', keyPlacement: 'value', dryRun: 'hidden' },
   'logs.compact': { signal: 'signal', onProgress: 'callback' },
   'logs.adopt': { partitions: 'value', hash: 'value' },
   'logs.list': { prefix: 'value', deleted: 'flag', forkSources: 'flag', partitioned: 'flag', sizes: 'flag' },

@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
 import {
   isTombstone,
+  localNullHeader,
   nullHeader,
   type RecordHeader,
   type RecordHeaderView,
@@ -190,6 +191,12 @@ export function tombstoneOf(options: RecordOptions, nowMs: number): RecordInput 
   }
   const others = headersOf(headers).filter((header) => header.key !== nullHeader);
   return { value: noBytes, key: bytesOf(key), headers: [...others, { key: nullHeader }], time: producerTimeMs };
+}
+
+/** The same tombstone for another partition than that of its key, where it only removes a copy. */
+export function localCopyOf(tombstone: RecordInput): RecordInput {
+  const others = tombstone.headers?.filter((header) => header.key !== nullHeader) ?? [];
+  return { ...tombstone, headers: [...others, localNullHeader] };
 }
 
 /** Converts a record of `appendBatch` or `transform`. @throws CommitlogError `INVALID_ARGUMENT` */

@@ -61,7 +61,11 @@ export class Generations {
   }
 
   /** The rows in other partitions that a record replaces. */
-  replacedBy(key: Uint8Array, record: RecordPlace, rowIn: (partition: number) => Row | undefined): readonly Row[] {
+  replacedBy(
+    key: Uint8Array,
+    record: RecordPlace,
+    rowIn: (partition: number) => RecordPlace | undefined,
+  ): readonly RecordPlace[] {
     const generation = this.#generationOf(record);
     const homes = generation === 0 ? [] : this.homesOf(key);
     if (homes[generation] !== record.partition) return [];

@@ -6,7 +6,7 @@ import { CommitlogError } from '../errors.js';
 import { aborted, closed, invalidCall, outdatedValues, thrownMessage } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import { requireOptions } from '../public/options.js';
-import { recordOf, tombstoneOf } from '../public/record.js';
+import { localCopyOf, recordOf, tombstoneOf } from '../public/record.js';
 import type { Table, TableChange } from '../public/table.js';
 import { Changes } from '../waiting/changes.js';
 import { ChangeFeed, type RowChange } from './change-feed.js';
@@ -245,12 +245,12 @@ export class LogTable<T> implements Table<T> {
       // After a growth, a later write of the key may be in its next partition.
       const homes = source.generations.homesOf(bytes);
       const kept = [home, ...homes.slice(homes.indexOf(home))];
-      // A producer with another partitioner has written the key elsewhere. That value would hide
-      // this one if its leader's clock is ahead, and return when this one is deleted.
-      const others = (source.shown?.allOf(key) ?? []).filter(({ partition }) => !kept.includes(partition));
+      // A producer with another partitioner has written the key elsewhere. That record would hide
+      // this one if its leader's clock is ahead, and return once a tombstone has expired.
+      const others = source.partitionsOf(key, home).filter((partition) => !kept.includes(partition));
       if (source !== this.#newest) return;
-      const tombstone = tombstoneOf({ key: bytes }, clock.wallMs());
-      const deleteIn = async ({ partition }: Row): Promise<void> =>
+      const tombstone = localCopyOf(tombstoneOf({ key: bytes }, clock.wallMs()));
+      const deleteIn = async (partition: number): Promise<void> =>
         this.#untilRead(partition, await source.logs.logs[partition]!.append(tombstone));
       await Promise.all(others.map(deleteIn));
     })();

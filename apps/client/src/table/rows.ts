@@ -37,16 +37,21 @@ export function bytesOfKey(key: string): Buffer | undefined {
 
 /**
  * The row that a table shows for each key. Producers with different partitioners can put one key
- * into several partitions. The newest of those rows counts, so all tables of a log agree.
+ * into several partitions. Its newest record counts, so all tables of a log agree.
  */
 export class ShownRows {
   readonly byKey: Map<string, Row> = new Map();
   readonly #partitions: readonly { readonly rows: ReadonlyMap<string, Row> }[];
-  /** The keys that are in several partitions. */
+  readonly #tombstones: { hides(key: string, row: Row): boolean };
+  /** The keys that are in several partitions, or whose row is hidden. */
   readonly #spread = new Set<string>();
 
-  constructor(partitions: readonly { readonly rows: ReadonlyMap<string, Row> }[]) {
+  constructor(
+    partitions: readonly { readonly rows: ReadonlyMap<string, Row> }[],
+    tombstones: { hides(key: string, row: Row): boolean },
+  ) {
     this.#partitions = partitions;
+    this.#tombstones = tombstones;
     for (const [partition, { rows }] of partitions.entries()) {
       for (const key of rows.keys()) this.update(key, partition);
     }
@@ -67,6 +72,10 @@ export class ShownRows {
       const all = this.allOf(key);
       if (all.length < 2) this.#spread.delete(key);
       row = all.reduce((newest, each) => (each.timeMs > newest!.timeMs ? each : newest), all[0]);
+    }
+    if (row !== undefined && this.#tombstones.hides(key, row)) {
+      this.#spread.add(key);
+      row = undefined;
     }
     if (row === undefined) this.byKey.delete(key);
     else this.byKey.set(key, row);

@@ -1,4 +1,10 @@
-import { type CompactionView, isTombstone, mayHaveMissedDeletion, neverCompacted } from '@commitlog/record';
+import {
+  type CompactionView,
+  isTombstone,
+  mayHaveMissedDeletion,
+  neverCompacted,
+  type RecordView,
+} from '@commitlog/record';
 import { Backoff, type Clock, type Random, sleep } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { wantedOf } from '../read/log-reading.js';
@@ -14,11 +20,13 @@ export interface TablePartitionComponents {
   /** Whether the partition may keep this size of rows that later records may replace or delete. */
   readonly hasRoomFor: (bytes: number) => boolean;
   readonly generations: Pick<Generations, 'hasGrown' | 'turnOf' | 'reached'>;
-  /** Only in a log that has grown: a record was applied. */
-  readonly onRecord: (key: Buffer, offset: number) => void;
-  /** Only in such a log: all partitions must load again, because they replace each other's rows. */
+  /** A record is about to be applied. @param key as the rows have it */
+  readonly beforeRecord: (key: string, record: RecordView, timeMs: number) => void;
+  /** It was applied. */
+  readonly afterRecord: (key: string, record: RecordView) => void;
+  /** Only after a growth: all partitions must load again, as they replace each other's rows. */
   readonly onOutdated: () => void;
-  /** Only in such a log: a trim has removed unread records, all of them before this offset. */
+  /** Only after a growth: a trim has removed unread records, all of them before this offset. */
   readonly onMissed: (offset: number) => void;
   /** The row of a key in `rows` has changed. */
   readonly onChange: (key: string) => void;
@@ -219,8 +227,10 @@ export class TablePartition {
       const row = isTombstone(record)
         ? undefined
         : { partition, offset, timeMs, value: record.value.toString('latin1') };
-      this.#put(keyOf(key), row);
-      if (this.#with.generations.hasGrown) this.#with.onRecord(key, offset);
+      const text = keyOf(key);
+      this.#with.beforeRecord(text, record, timeMs);
+      this.#put(text, row);
+      this.#with.afterRecord(text, record);
     }
   }
 

@@ -1,15 +1,20 @@
 import { countsOf } from '@commitlog/api/client';
+import { isLocalTombstone, isTombstone, type RecordView } from '@commitlog/record';
 import type { CommitlogError } from '../errors.js';
 import type { RowChange } from './change-feed.js';
 import { Generations } from './generations.js';
-import { bytesOfKey, keyOf, ShownRows } from './rows.js';
+import { bytesOfKey, ShownRows } from './rows.js';
 import type { OpenLogs } from './table-logs.js';
 import { TablePartition, type TablePartitionComponents } from './table-partition.js';
+import { type Deletion, Tombstones } from './tombstones.js';
 
 export interface TableLimits {
   /** For the current rows. */
   readonly maxBytes: number;
-  /** For rows that later records may replace or delete. The partitions take at most twice that. */
+  /**
+   * For rows that later records may replace or delete. The partitions take at most twice that, and
+   * remembered tombstones once more.
+   */
   readonly spareBytes: number;
 }
 
@@ -35,6 +40,7 @@ export class TableSource {
   readonly #limits: TableLimits;
   readonly #stop = new AbortController();
   readonly #with: TableSourceComponents;
+  readonly #tombstones = new Tombstones();
   /** By partition: a trim has removed records before this offset that the table has not read. */
   readonly #missedOffsets: number[] = [];
   /** Whether the shown rows were not yet compared with these offsets. */
@@ -54,6 +60,13 @@ export class TableSource {
 
   get problem(): CommitlogError | undefined {
     return this.partitions.find(({ problem }) => problem !== undefined)?.problem;
+  }
+
+  /** The partitions with a row of a key, or with a tombstone that hides its row in one of them. */
+  partitionsOf(key: string, own: number): readonly number[] {
+    const rows = this.shown?.allOf(key) ?? [];
+    const isHidden = rows.some((row) => row.partition === own && this.#tombstones.hides(key, row));
+    return [...rows, ...(isHidden ? [this.#tombstones.get(key)!] : [])].map(({ partition }) => partition);
   }
 
   /** See `Table.mayBeOutdated`. */
@@ -101,7 +114,9 @@ export class TableSource {
         ...{ ...this.#with, log, generations },
         // Each partition keeps a share, so that it advances while others fill the room.
         hasRoomFor: (bytes) => this.bytes <= maxBytes + spareBytes || bytes <= spareBytes / partitions.length,
-        onRecord: (key, offset) => this.#replace(key, index, offset),
+        beforeRecord: (key, record, timeMs) =>
+          this.#noteTombstone(key, record, { partition: index, offset: record.offset, timeMs }),
+        afterRecord: (key, record) => this.#replace(key, record, index),
         onMissed: (offset) => {
           this.#missedOffsets[index] = offset;
           this.#mustCheckRows = true;
@@ -114,10 +129,38 @@ export class TableSource {
     }
   }
 
-  #replace(bytes: Buffer, partition: number, offset: number): void {
-    const key = keyOf(bytes);
-    const rows = this.generations.replacedBy(bytes, { partition, offset }, (home) => this.partitions[home]!.rowOf(key));
-    for (const row of rows) this.bytes -= this.partitions[row.partition]!.drop(key);
+  /** This comes before the record's own row, so that no older value is shown in between. */
+  #noteTombstone(key: string, record: RecordView, place: Deletion): void {
+    if (this.logs.logs.length === 1) return;
+    const earlier = this.#tombstones.get(key);
+    if (earlier !== undefined && this.#follows(record.key!, place, earlier)) this.#tombstones.delete(key);
+    if (isTombstone(record) && !isLocalTombstone(record)) this.#tombstones.add(key, place);
+  }
+
+  /** Applies what a record means for the rows of other partitions. */
+  #replace(key: string, record: RecordView, partition: number): void {
+    const { generations } = this;
+    if (generations.hasGrown) {
+      const place = { partition, offset: record.offset };
+      const rows = generations.replacedBy(record.key!, place, (home) => this.partitions[home]!.rowOf(key));
+      for (const row of rows) this.bytes -= this.partitions[row.partition]!.drop(key);
+    }
+    // A partition that loads again reports only the keys of its own rows.
+    if (isTombstone(record)) this.#changed(key, partition);
+  }
+
+  /** Whether the log itself orders two records of a key, so that their times do not matter. */
+  #follows(key: Buffer, place: Deletion, earlier: Deletion): boolean {
+    if (place.partition === earlier.partition) return place.offset > earlier.offset;
+    const inHome = (home: number): Deletion | undefined => (home === earlier.partition ? earlier : undefined);
+    return this.generations.hasGrown && this.generations.replacedBy(key, place, inHome).length > 0;
+  }
+
+  /** These rows would come back once the key's tombstone is forgotten. */
+  #dropHidden(key: string): void {
+    const rows = this.shown?.allOf(key) ?? this.partitions.flatMap((partition) => partition.rowOf(key) ?? []);
+    for (const row of rows)
+      if (this.#tombstones.hides(key, row)) this.bytes -= this.partitions[row.partition]!.drop(key);
   }
 
   #changed(key: string, partition: number): void {
@@ -128,8 +171,9 @@ export class TableSource {
 
   #progressed(addedBytes: number): void {
     this.bytes += addedBytes;
+    this.#tombstones.limit(this.#limits.spareBytes, (key) => this.#dropHidden(key));
     if (this.shown === undefined && this.partitions.every(({ isLoaded }) => isLoaded)) {
-      this.shown = new ShownRows(this.partitions);
+      this.shown = new ShownRows(this.partitions, this.#tombstones);
     }
     if (this.shown !== undefined && this.#mustCheckRows) {
       this.#mustCheckRows = false;

@@ -252,17 +252,17 @@ test('lookups and tables say so if a trim may have removed the newer record of a
   expect(await doubtsOf(moving, loaded)).toEqual([undefined, false]);
 });
 
-test('a lookup in all partitions finds the last value from any partitioner, and no deleted one', async () => {
+test('a lookup finds the last value from any partitioner, and no deleted one', async () => {
   const log = await admin.partitioned('mixed', 1);
-  const find = async (key: string) => (await admin.lookup('mixed', key, { allPartitions: true }))?.value;
+  const find = async (key: string) => (await admin.lookup('mixed', key))?.value;
   await log.appendBatch([staying, moving].map((key) => ({ key, value: 'home' })));
   await grow('mixed', 2);
   await log.delete(moving);
   expect(await find(moving)).toBeUndefined();
   await admin.log('mixed/1').append('stray', { key: staying });
-  expect([(await admin.lookup('mixed', staying))!.value, await find(staying)]).toEqual(['home', 'stray']);
+  expect(await find(staying)).toBe('stray');
   await admin.log('mixed/1').delete(staying);
-  expect(await find(staying)).toBe('home');
+  expect(await find(staying)).toBeUndefined();
 });
 
 test('a producer limits the memory of all partitions together, and stops at its first failure', async () => {

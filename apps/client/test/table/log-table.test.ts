@@ -1,7 +1,7 @@
 import { type CompactionView, encodeBatch, type RecordInput, stampBatch } from '@commitlog/record';
 import { describe, expect, test } from 'vitest';
 import { type Codec, CommitlogError, json, type Table, text } from '../../src/index.js';
-import { tombstoneOf } from '../../src/public/record.js';
+import { localCopyOf, tombstoneOf } from '../../src/public/record.js';
 import type { StoredBatch } from '../../src/read/stream.js';
 import { LogTable } from '../../src/table/log-table.js';
 import type { TableBatches, TableLog, TableRead } from '../../src/table/table-logs.js';
@@ -291,7 +291,7 @@ describe('with a new log that has its name', () => {
 });
 
 describe('with a key in two partitions', () => {
-  test('the newest value counts, for a table that follows and for a new one', async () => {
+  test('the newest record counts, for a table that follows and for a new one', async () => {
     const [home, other] = [new ModelLog(), new ModelLog('other')];
     const world = new World(home, other);
     const table = await world.load();
@@ -299,8 +299,11 @@ describe('with a key in two partitions', () => {
       [other, 5, 'a=1', '1'],
       [home, 4, 'a=2', '1'],
       [home, 6, 'a=3', '3'],
-      [home, 7, 'a', '1'],
-      [other, 8, 'a', undefined],
+      [home, 7, 'a', undefined],
+      [other, 6, 'a=4', undefined],
+      [home, 8, 'a=5', '5'],
+      [other, 9, 'a', undefined],
+      [home, 10, 'a=6', '6'],
     ] as const;
     for (const [log, timeMs, record, shown] of steps) {
       log.change({ timeMs });
@@ -317,6 +320,39 @@ describe('with a key in two partitions', () => {
     const table = await world.load();
     await Promise.all([table.set('a', '3'), table.delete('b')]);
     expect([contentOf(table), contentOf(await world.load())]).toEqual([{ a: '3' }, { a: '3' }]);
+  });
+
+  test('a deletion never shows the older value of the other partition', async () => {
+    const [home, other] = [new ModelLog(), new ModelLog('other').put('a=old')];
+    home.change({ timeMs: 5 });
+    const world = new World(home.put('a=new'), other);
+    const seen = watch(await world.load());
+    home.put('a', 'a=again');
+    await world.pass(0);
+    expect(seen).toEqual(['a:new>', 'a:>again']);
+  });
+
+  test('set takes effect after a tombstone from a leader whose clock is ahead', async () => {
+    const [home, other] = [new ModelLog(), new ModelLog('other')];
+    other.change({ timeMs: 1e9 });
+    const world = new World(home, other.put('a'));
+    const table = await world.load();
+    await table.set('a', '1');
+    expect([contentOf(table), contentOf(await world.load())]).toEqual([{ a: '1' }, { a: '1' }]);
+  });
+
+  test('a deleted value stays away when the table forgets the tombstone', async () => {
+    const [home, other] = [new ModelLog().put('a=1'), new ModelLog('other')];
+    other.change({ timeMs: 5 });
+    const world = new World(home, other);
+    const table = await world.load();
+    const seen = watch(table);
+    other.put('a', ...Array.from({ length: 50 }, (_, at) => `k${at}`));
+    await world.pass(0);
+    // This makes the table choose among the rows of the key again.
+    other.add(localCopyOf(tombstoneOf({ key: 'a' }, 0)));
+    await world.pass(0);
+    expect([seen, contentOf(table), contentOf(await world.load())]).toEqual([['a:1>'], {}, {}]);
   });
 });
 

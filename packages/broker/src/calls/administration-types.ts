@@ -12,7 +12,7 @@ import type {
 import type { Action, LogName } from './permissions.js';
 
 export type Naming = Pick<NameOptions, 'isForced'>;
-export type Condition = Pick<ChangeOptions, 'unchangedSince' | 'enablesCompaction'>;
+export type Condition = Pick<ChangeOptions, 'unchangedSince' | 'enablesCompaction' | 'keyPlacement'>;
 export type Deletion = Pick<DeletedLog, 'isSealPending'>;
 
 /** A log of any kind. Default of `id`: that of the log which has the name at first. */

@@ -16,6 +16,8 @@ export interface FeedRecord {
   readonly key: Buffer | undefined;
   /** `undefined` for a tombstone. */
   readonly value: Buffer | undefined;
+  /** A tombstone that deletes its key only in this partition. Default: false. */
+  readonly isLocal?: boolean;
 }
 
 export interface FeedPage {

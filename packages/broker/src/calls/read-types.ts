@@ -133,8 +133,8 @@ export interface KeyLookup {
   readonly key: Uint8Array;
   /** How much of a partition it may read, after decompression. At most 4 GiB. Default: 256 MiB. */
   readonly bytesMax?: number | undefined;
-  /** Whether it also searches where other partitioners may have put the key. Default: false. */
-  readonly allPartitions?: boolean | undefined;
+  /** It may leave out the records from before this append time, in ms since 1970. Default: 0. */
+  readonly notBeforeMs?: number | undefined;
 }
 
 export interface FoundKey {
@@ -164,6 +164,12 @@ export interface FoundStrayKeys {
   readonly hasStrays: boolean;
   /** Where the search continues. Absent once it has seen all acknowledged records. */
   readonly nextOffset?: number | undefined;
+}
+
+/** The result of a search of a part of a partition for any misplaced key. */
+export interface CheckedKeys extends Pick<FoundStrayKeys, 'nextOffset'> {
+  /** Whether the part has a value or a tombstone of such a key. Local tombstones do not count. */
+  readonly hasMisplaced: boolean;
 }
 
 export interface CompactOptions {

@@ -30,8 +30,15 @@ export class PageBuffer {
   }
 
   /** Copies the key and the value, because views would keep their whole batches in memory. */
-  add({ partition, offset, timeMs, key, value }: FeedRecord): void {
-    const record = { partition, offset, timeMs, key: key && this.#copy(key), value: value && this.#copy(value) };
+  add({ partition, offset, timeMs, key, value, isLocal }: FeedRecord): void {
+    const record = {
+      partition,
+      offset,
+      timeMs,
+      key: key && this.#copy(key),
+      value: value && this.#copy(value),
+      ...(isLocal && { isLocal }),
+    };
     this.#bytes += (key?.length ?? 0) + (value?.length ?? 0) + recordOverheadBytes;
     if (this.#records.push(record) === 1) this.filled.ring();
   }

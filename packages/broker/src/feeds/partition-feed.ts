@@ -4,6 +4,7 @@ import {
   appendTimeOf,
   batchBytesMaxLargest,
   batches,
+  isLocalTombstone,
   isTombstone,
   mayHaveMissedDeletion,
   recordsFrom,
@@ -146,7 +147,8 @@ export class PartitionFeed {
           await buffer.emptied.next(retryMs, caller.signal);
         }
         const value = isTombstone(record) ? undefined : record.value;
-        buffer.add({ partition, offset: record.offset, timeMs: appendTimeOf(batch), key: record.key, value });
+        const isLocal = isLocalTombstone(record);
+        buffer.add({ partition, offset: record.offset, timeMs: appendTimeOf(batch), key: record.key, value, isLocal });
         [place.offset, place.lineage] = [record.offset + 1, lineage];
       }
     }

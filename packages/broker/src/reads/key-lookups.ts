@@ -31,12 +31,17 @@ const scansMax = 4;
 const workMsMax = 5;
 const readOptions = { acceptsGaps: true, decompresses: true, maxBytes: 256 * 1024 } as const;
 
-/** One attempt in one log. */
-interface Search {
-  readonly call: Call;
-  readonly caller: Caller;
+/** A lookup with its defaults. */
+interface Wanted {
   readonly key: Uint8Array;
   readonly bytesMax: number;
+  readonly notBeforeMs: number;
+}
+
+/** One attempt in one log. */
+interface Search extends Wanted {
+  readonly call: Call;
+  readonly caller: Caller;
   /** The records before this offset may be in a bucket. */
   readonly localStart: () => number;
   readonly replica: ServedLog | undefined;
@@ -50,6 +55,15 @@ interface Scanned {
   readonly batch: Buffer | undefined;
   /** A scan takes its first batch whole, so it may begin before the requested offset. */
   readonly firstOffset: number;
+  /** Whether it has reached the records from before `notBeforeMs`. */
+  readonly isOld: boolean;
+}
+
+/** @throws ApiError `INVALID_REQUEST` */
+export function budgetOf({ bytesMax = budgetBytes.default }: KeyLookup): number {
+  if (bytesMax >= 1 && bytesMax <= budgetBytes.max) return bytesMax;
+  const message = `expected a budget from 1 byte to 4 GiB, got ${bytesMax} bytes`;
+  throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'max_bytes' } });
 }
 
 /** The logs that a key has belonged to, the present one first. */
@@ -70,15 +84,11 @@ export class KeyLookups {
   }
 
   async find(logs: readonly string[], lookup: KeyLookup, caller: Caller): Promise<FoundKey | undefined> {
-    const { key, bytesMax = budgetBytes.default } = lookup;
-    if (!(bytesMax >= 1 && bytesMax <= budgetBytes.max)) {
-      const message = `expected a budget from 1 byte to 4 GiB, got ${bytesMax} bytes`;
-      throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'max_bytes' } });
-    }
+    const wanted = { key: lookup.key, bytesMax: budgetOf(lookup), notBeforeMs: lookup.notBeforeMs ?? 0 };
     let newest: FoundKey | undefined;
     const distinct = new Set(logs);
     for (const log of distinct) {
-      const attempt = (limited: Caller): Promise<Buffer | undefined> => this.#onReplica(log, key, bytesMax, limited);
+      const attempt = (limited: Caller): Promise<Buffer | undefined> => this.#onReplica(log, wanted, limited);
       const batch = await repeatUntilDeadline(caller, this.#with, attempt);
       if (batch === undefined) continue;
       if (distinct.size === logs.length) return { log, batch };
@@ -88,17 +98,17 @@ export class KeyLookups {
     return newest;
   }
 
-  #onReplica(log: string, key: Uint8Array, bytesMax: number, caller: Caller): Promise<Buffer | undefined> {
+  #onReplica(log: string, wanted: Wanted, caller: Caller): Promise<Buffer | undefined> {
     const { router, features } = this.#with;
     const search = (localStart: () => number, replica?: ServedLog): Promise<Buffer | undefined> =>
-      this.#search({ call: { log }, caller, key, bytesMax, localStart, replica, readBytes: 0, historyEnd: 0 });
+      this.#search({ ...wanted, call: { log }, caller, localStart, replica, readBytes: 0, historyEnd: 0 });
     // During an upgrade, another node can only send its records.
     if (!features.has('keyLookups')) return search(() => 0);
     return router.read(log, caller, {
       here: (replica, found) => search(() => localStartOf(found, replica), replica),
       // A fork has the records of its source while it is empty.
       empty: (found) => search(() => localStartOf(found)),
-      there: (peer) => peer.findKey(log, { key, bytesMax }),
+      there: (peer) => peer.findKey(log, wanted),
     });
   }
 
@@ -131,8 +141,8 @@ export class KeyLookups {
   async #backwards(search: Search, start: number, end: number): Promise<Buffer | undefined> {
     for (let [next, offsets] = [end, firstRangeOffsets]; next > start;) {
       const bytesBefore = search.readBytes;
-      const { batch, firstOffset } = await this.#scanInTurn(search, Math.max(start, next - offsets), next);
-      if (batch !== undefined) return batch;
+      const { batch, firstOffset, isOld } = await this.#scanInTurn(search, Math.max(start, next - offsets), next);
+      if (batch !== undefined || isOld) return batch;
       const wantedBytes = Math.min(rangeBytes, search.bytesMax / 8);
       offsets = Math.ceil((next - firstOffset) * Math.min(4, wantedBytes / (search.readBytes - bytesBefore)));
       next = firstOffset;
@@ -164,6 +174,7 @@ export class KeyLookups {
     const options: ReadOptions = { ...readOptions, from, ...(offset < search.localStart() && { failover: 'node' }) };
     let found: Buffer | undefined;
     let firstOffset = offset;
+    let isOld = false;
     let restedMs = clock.monotonicMs();
     try {
       for await (const slice of reader.read(search.call, options, { ...search.caller, signal })) {
@@ -173,9 +184,10 @@ export class KeyLookups {
           if (search.readBytes >= search.bytesMax) throw exhausted(search);
           search.readBytes += batch.length;
           firstOffset = Math.min(firstOffset, baseOffsetOf(batch));
+          isOld ||= appendTimeOf(batch) < search.notBeforeMs;
           found = lastRecordOf(search.key, batch) ?? found;
         }
-        if (slice.nextOffset >= nextOffset) return { batch: found, firstOffset };
+        if (slice.nextOffset >= nextOffset) return { batch: found, firstOffset, isOld };
         if (clock.monotonicMs() - restedMs < workMsMax) continue;
         await sleep(0, clock);
         restedMs = clock.monotonicMs();

@@ -1,12 +1,13 @@
 import { ApiError, partitionOf } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
 import type { CatalogLog } from '@commitlog/catalog';
-import { isTombstone, recordsFrom } from '@commitlog/record';
+import { keyPlacementOf, withKeyFence } from '@commitlog/catalog/internal';
+import { isLocalTombstone, isTombstone, recordsFrom } from '@commitlog/record';
 import type { ServedLog } from '@commitlog/replicated-log';
 import { bufferOf, hasErrorCode } from '@commitlog/runtime';
-import type { Caller } from '../calls/call.js';
-import type { FoundStrayKeys, StrayKeySearch } from '../calls/read-types.js';
-import { needsUpgrade } from '../routing/errors.js';
+import type { Call, Caller } from '../calls/call.js';
+import type { CheckedKeys, FoundStrayKeys, StrayKeySearch } from '../calls/read-types.js';
+import { needsUpgrade, withApiErrors } from '../routing/errors.js';
 import type { LogRouter } from '../routing/log-router.js';
 import { readReplica } from './replica-reads.js';
 
@@ -26,7 +27,7 @@ const readOptions = { decompresses: true, maxBytes: 256 * 1024 } as const;
  */
 export class StrayKeys {
   readonly #with: StrayKeysComponents;
-  /** No stray key has a value before this offset. A recovered log has a new replica. */
+  /** No stray key has a record before this offset. A recovered log has a new replica. */
   readonly #cleanEnds = new WeakMap<ServedLog, number>();
 
   constructor(components: StrayKeysComponents) {
@@ -46,19 +47,36 @@ export class StrayKeys {
     });
   }
 
+  /** Searches for any stray key. A partition of a closing log is fenced first, so none follows. */
+  async check(call: Call, fromOffset: number, caller: Caller): Promise<CheckedKeys> {
+    return await this.#with.router.lead<CheckedKeys>(call.log, caller, {
+      logId: call.logId,
+      here: async (replica, found) => {
+        const isStray = strayTestOf(found);
+        if (fromOffset === 0 && keyPlacementOf(found.partition!).state === 'closing')
+          await withApiErrors(fence(replica, found));
+        return await this.#search(replica, isStray, { keys: [], fromOffset }, caller);
+      },
+      there: (peer) => peer.checkKeys(call, fromOffset),
+      // Its first append reads the log's present record.
+      empty: () => ({ hasMisplaced: false }),
+    });
+  }
+
   async #search(
     replica: ServedLog,
     isStray: (key: Buffer) => boolean,
     { keys, fromOffset }: StrayKeySearch,
     { signal }: Caller,
-  ): Promise<FoundStrayKeys> {
+  ): Promise<FoundStrayKeys & CheckedKeys> {
     const positions = new Map(keys.map((key, at) => [bufferOf(key).toString('latin1'), at]));
     const hasValue = new Map<number, boolean>();
-    let hasStrays = false;
-    const answer = (nextOffset?: number): FoundStrayKeys => ({
+    let [hasStrays, hasMisplaced] = [false, false];
+    const answer = (nextOffset?: number): FoundStrayKeys & CheckedKeys => ({
       found: [...hasValue.keys()].filter((at) => hasValue.get(at)),
       deleted: [...hasValue.keys()].filter((at) => !hasValue.get(at)),
       hasStrays,
+      hasMisplaced,
       nextOffset,
     });
     const cleanEnd = (): number => Math.max(this.#cleanEnds.get(replica) ?? 0, replica.firstOffset);
@@ -72,13 +90,15 @@ export class StrayKeys {
         const options = { ...readOptions, from: { offset }, uncommitted, linearizable: uncommitted };
         for await (const slice of readReplica(replica, options, { signal, stalls: undefined })) {
           for (const record of recordsFrom(slice.bytes, offset)) {
-            if (record.key === undefined || !isStray(record.key) || (uncommitted && isTombstone(record))) continue;
+            if (record.key === undefined || !isStray(record.key)) continue;
+            hasMisplaced ||= !isLocalTombstone(record);
+            if (uncommitted && isTombstone(record)) continue;
             hasStrays ||= !isTombstone(record);
             const position = positions.get(record.key.toString('latin1'));
             if (position !== undefined) hasValue.set(position, !isTombstone(record));
           }
           offset = slice.nextOffset;
-          if (beginsClean && !hasStrays) this.#cleanEnds.set(replica, Math.max(offset, cleanEnd()));
+          if (beginsClean && !hasMisplaced) this.#cleanEnds.set(replica, Math.max(offset, cleanEnd()));
           readBytes += slice.bytes.length;
           if (readBytes >= partBytes) return answer(offset);
         }
@@ -90,6 +110,12 @@ export class StrayKeys {
     }
     return answer();
   }
+}
+
+async function fence(replica: ServedLog, { partition }: CatalogLog): Promise<void> {
+  await replica.changeMetadata((metadata) => withKeyFence(metadata, partition!));
+  // Batches that were accepted before the fence was applied may follow it, but not this entry.
+  await replica.changeMetadata((metadata) => metadata);
 }
 
 function strayTestOf({ name, partition, settings }: CatalogLog): (key: Buffer) => boolean {

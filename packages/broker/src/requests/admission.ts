@@ -11,11 +11,13 @@ import type { EventSources } from '../routing/log-events.js';
 import type { LogRouter } from '../routing/log-router.js';
 import type { Appender, LocalAppender, Logs, WantedLog } from '../routing/routes.js';
 import { isSettled, settled } from '../routing/settling.js';
+import { MisplacedKeys, type MisplacedKeysComponents } from './misplaced-keys.js';
 import { MovedKeys } from './moved-keys.js';
-import { PartitionerCheck, type PartitionerCheckComponents } from './partitioner-check.js';
+import type { PlacementChecks } from './placement-checks.js';
 import type { StreamUses } from './stream-uses.js';
 
-export interface AdmissionComponents extends EventSources, PartitionerCheckComponents {
+export interface AdmissionComponents extends EventSources, MisplacedKeysComponents {
+  readonly placements: Pick<PlacementChecks, 'noteWrite'>;
   readonly logs: () => Logs | undefined;
   readonly router: LogRouter;
   readonly features: Features;
@@ -35,12 +37,12 @@ interface BatchKind {
 export class Admission {
   readonly #with: AdmissionComponents;
   readonly #movedKeys: MovedKeys;
-  readonly #partitioners: PartitionerCheck;
+  readonly #misplacedKeys: MisplacedKeys;
 
   constructor(components: AdmissionComponents) {
     this.#with = components;
     this.#movedKeys = new MovedKeys(components);
-    this.#partitioners = new PartitionerCheck(components);
+    this.#misplacedKeys = new MisplacedKeys(components);
   }
 
   /**
@@ -95,20 +97,30 @@ export class Admission {
   }
 
   /**
-   * Call this directly before the replica gets the batch.
+   * Checks a batch, and passes it to the replica before it returns.
    *
-   * @returns the replica's `refusalIfNew`: the rules for keys can change after a batch was stored
+   * @param append gets the replica's `refusalIfNew`: the rules for keys can change after a batch
+   *   was stored
    * @throws ApiError `INVALID_REQUEST`
    */
-  admit(appender: LocalAppender, batch: Buffer, { isRequest, allowsMovedKeys }: BatchKind): ApiError | undefined {
+  admit<Result>(
+    appender: LocalAppender,
+    batch: Buffer,
+    { isRequest, allowsMovedKeys }: BatchKind,
+    append: (refusalIfNew: ApiError | undefined) => Promise<Result>,
+  ): Promise<Result> {
     const { log } = appender;
-    const { features, uses } = this.#with;
+    const { features, uses, placements } = this.#with;
     // A request has named its type, and its body was parsed to cut it into records.
     if (!isRequest) requireContentType(log, batch, features);
     uses.use(log);
-    this.#partitioners.sample(log, batch);
-    const moved = allowsMovedKeys ? undefined : this.#movedKeys.refusalOf(appender, () => recordsOf(batch));
-    return moved ?? missingKey(log, batch);
+    const all = (): Iterable<RecordView> => recordsOf(batch);
+    const moved = allowsMovedKeys ? undefined : this.#movedKeys.refusalOf(appender, all);
+    const refusal = moved ?? missingKey(log, batch) ?? this.#misplacedKeys.refusalOf(appender, all);
+    // A batch that allows moved keys has not got its partition from the log's hash.
+    const checked = refusal === undefined && !allowsMovedKeys ? placements.noteWrite(log, all) : undefined;
+    const appended = append(refusal);
+    return checked === undefined ? appended : appended.then((result) => checked.then(() => result));
   }
 }
 

@@ -191,8 +191,9 @@ class RequestAppend extends RoutedAppend<RequestResult> {
       return this.#forwarder.passOn(appender, request, caller, signal);
     }
     const { replica, expectedMetadata } = appender;
-    const refusalIfNew = this.admission.admit(appender, batch, { isRequest: true });
-    return withApiErrors(replica.appendRequest(batch, { expectedMetadata, refusalIfNew, signal }));
+    return this.admission.admit(appender, batch, { isRequest: true }, (refusalIfNew) =>
+      withApiErrors(replica.appendRequest(batch, { expectedMetadata, refusalIfNew, signal })),
+    );
   }
 }
 

@@ -78,20 +78,21 @@ abstract class RecordAppend<Result> extends RoutedAppend<Result> {
     { signal, chain, beginsAnywhere }: Pick<ReplicaOptions, 'signal' | 'chain' | 'beginsAnywhere'>,
   ): Promise<Appended> {
     const { replica, expectedMetadata } = appender;
-    const refusalIfNew = this.admission.admit(appender, batch, { allowsMovedKeys });
     const subject = ownerOf(this.caller.principal, group);
-    const options = {
-      subject,
-      expectedOffset,
-      expectedMetadata,
-      refusalIfNew,
-      registersProducer,
-      isTransactional,
-      beginsAnywhere,
-      chain,
-      signal,
-    };
-    return appendToReplica(replica, batch, options, this.session.components.leaders);
+    return this.admission.admit(appender, batch, { allowsMovedKeys }, (refusalIfNew) => {
+      const options = {
+        subject,
+        expectedOffset,
+        expectedMetadata,
+        refusalIfNew,
+        registersProducer,
+        isTransactional,
+        beginsAnywhere,
+        chain,
+        signal,
+      };
+      return appendToReplica(replica, batch, options, this.session.components.leaders);
+    });
   }
 }
 

@@ -7,6 +7,7 @@ import type { RestoredBatches } from '../calls/administration-types.js';
 import type { ProducerAnswer, ProducerRequest } from '../calls/append-types.js';
 import type { Call } from '../calls/call.js';
 import type {
+  CheckedKeys,
   Compacting,
   CompactOptions,
   FoundStrayKeys,
@@ -164,9 +165,14 @@ export class LogPeer {
     return { ...answer, nextOffset: answer.nextOffset === undefined ? undefined : Number(answer.nextOffset) };
   }
 
+  checkKeys({ log, logId }: Call, fromOffset: number): Promise<CheckedKeys> {
+    const request = { log, logId, fromOffset };
+    return this.#channel.client(requestsV1.RequestServiceDefinition).checkKeys(request, this.#settings);
+  }
+
   /** @returns a batch with only the newest record of the key */
-  async findKey(name: string, { key, bytesMax }: KeyLookup): Promise<Buffer | undefined> {
-    const request = { name, key, maxBytes: toBigInt(bytesMax) };
+  async findKey(name: string, { key, bytesMax, notBeforeMs }: KeyLookup): Promise<Buffer | undefined> {
+    const request = { name, key, maxBytes: toBigInt(bytesMax), notBeforeMs: toBigInt(notBeforeMs) };
     const { found } = await this.#channel.client(logsV1.LogsDefinition).findKey(request, this.#settings);
     return found && bufferOf(found.batch);
   }

@@ -37,7 +37,7 @@ class Node {
       logs() {},
       admission: {
         fenceOf() {},
-        admit() {},
+        admit: (_to: unknown, _batch: unknown, _kind: unknown, append: () => unknown) => append(),
         knownAppender: () => (this.isKnown ? appender() : undefined),
         appenderOf: async () => {
           this.searches += 1;

@@ -36,7 +36,12 @@ function leading(replica: ReplicatedLog): ReplicatedLog {
 function requestsTo(replica: ReplicatedLog | Promise<never>): LogRequests {
   const appenderOf = async () => ({ log, replica: leading(await replica) });
   return new LogRequests({
-    admission: { knownAppender() {}, appenderOf, fenceOf() {}, admit() {} },
+    admission: {
+      knownAppender() {},
+      appenderOf,
+      fenceOf() {},
+      admit: (_to: unknown, _batch: unknown, _kind: unknown, append: () => unknown) => append(),
+    },
     scheduler: new AppendScheduler({ logs() {}, wakeup: new Wakeup({ clock }), clock } as never),
     features: featuresOf(() => 4),
     clock,

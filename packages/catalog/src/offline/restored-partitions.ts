@@ -20,7 +20,9 @@ export class RestoredPartitions {
   readonly #partitions: Map<string, RestoredPartition> = new Map();
 
   /** @param log with its new id */
-  add(log: PartitionedLog, partition: RestoredPartition): void {
+  add({ keyPlacement, ...given }: PartitionedLog, partition: RestoredPartition): void {
+    // The partitions may be from other moments than this record, so they need a new check.
+    const log = keyPlacement?.state === 'any' ? { ...given, keyPlacement } : given;
     this.#partitions.set(partition.name, partition);
     const known = this.#byName.get(log.name);
     // A backup may have other partitions from before a growth.

@@ -117,7 +117,8 @@ export class PartitionChanges {
         if (found === undefined) return nothing;
         const settings = mergedSettings(found.log.settings, changeOf(all, task));
         const ofLetters = await deadLetterLogs.retentionChange(found.log, settings.retention);
-        return joined([rewriting(found, { ...found.log, settings }), ofLetters]);
+        const partition = placeIn(all, index, found.log.partition);
+        return joined([rewriting(found, { ...found.log, settings, partition }), ofLetters]);
       }
       case 'grow': {
         const found = await this.live(all, index);

@@ -49,6 +49,8 @@ export interface PartitionedComponents extends PartitionChangesComponents, Setti
   readonly isPartitioning?: () => boolean;
   /** Whether all nodes know logs that grow. Default: true. */
   readonly hasGrowth?: () => boolean;
+  /** Whether all nodes know the placement of keys. Default: true. */
+  readonly hasKeyPlacement?: () => boolean;
   /** Whether all nodes can delete large partitioned logs on full disks. Default: true. */
   readonly hasDeletionReserves?: () => boolean;
   /** Whether the store accepts only essential writes, because disks are full. Default: false. */

@@ -7,6 +7,7 @@ import { isChanged, logsPerTurn, ownCopy, readEntry, textOf } from '../records/c
 import type {
   Cancellation,
   ChangeOptions,
+  KeyPlacement,
   LogSettings,
   NameOptions,
   OpenedPartitions,
@@ -33,6 +34,7 @@ import { decodeSeal, type PendingSeal, sealKey } from '../records/pending-seals.
 import { ReadCache } from '../records/read-cache.js';
 import { attemptsMax, contended, transact, transactionOf } from '../records/transact.js';
 import { requireGrowable } from './growth-rules.js';
+import { chosenPlacement, keyPlacementOf } from './key-placement.js';
 import { PartitionChanges } from './partition-changes.js';
 import { type PartitionedComponents, PartitionedCreation, type Resolved } from './partitioned-creation.js';
 import { afterDecision, type FinishOptions, mapPartitions, Tasks } from './tasks.js';
@@ -144,10 +146,13 @@ export class PartitionedLogs implements PartitionedCatalog {
 
   async change(id: string, settings: Partial<LogSettings>, options: ChangeOptions = {}): Promise<PartitionedLog> {
     requireSettings(settings, this.#with);
+    if (options.keyPlacement && this.#with.hasKeyPlacement?.() === false)
+      throw needsUpgrade('to choose the placement of keys');
     return await this.#run(id, options, async (stored) => {
       const log = requireLive(stored);
+      const keyPlacement = chosenPlacement(keyPlacementOf(log), options.keyPlacement);
       if (isChanged(stored, options)) {
-        if (hasSettings(log.settings, settings)) return { log };
+        if (hasSettings(log.settings, settings) && keyPlacement === undefined) return { log };
         throw conflict(log.name, options);
       }
       // Older nodes cannot read a task that names the archive, and no log has one to turn off yet.
@@ -157,7 +162,18 @@ export class PartitionedLogs implements PartitionedCatalog {
       );
       const after = changedSettings(log, settings, options, this.#with);
       if (startsArchiving(settings, log.settings)) await this.#with.requireBucket?.();
-      return { log: { ...log, settings: after }, task: { kind: 'change', changed } };
+      return {
+        log: { ...log, settings: after, ...(keyPlacement && { keyPlacement }) },
+        task: { kind: 'change', changed },
+      };
+    });
+  }
+
+  placeKeys(id: string, keyPlacement: KeyPlacement, options: Cancellation = {}): Promise<PartitionedLog> {
+    return this.#run(id, options, (stored) => {
+      const log = requireLive(stored);
+      if (keyPlacement.epoch !== keyPlacementOf(log).epoch + 1) return { log };
+      return { log: { ...log, keyPlacement }, task: { kind: 'change', changed: [] } };
     });
   }
 

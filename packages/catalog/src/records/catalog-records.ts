@@ -4,7 +4,14 @@ import type { KeyValue, Operation, ReadOptions, Transaction } from '@commitlog/k
 import { type MemberId, memberId } from '@commitlog/raft';
 import { bufferOf } from '@commitlog/runtime';
 import * as z from 'zod';
-import type { CatalogEntry, CatalogLog, CatalogReplica, ChangeOptions, LogSettings } from './catalog-types.js';
+import type {
+  CatalogEntry,
+  CatalogLog,
+  CatalogReplica,
+  ChangeOptions,
+  KeyPlacement,
+  LogSettings,
+} from './catalog-types.js';
 
 /** Keys in the store of the system group. */
 export const keys = {
@@ -63,6 +70,11 @@ export const settingsRecord: z.ZodType<LogSettings> = z.looseObject({
   kafka: z.record(z.string(), z.string()).exactOptional(),
 });
 
+export const keyPlacementRecord: z.ZodType<KeyPlacement> = z.looseObject({
+  state: z.enum(['auto', 'closing', 'hash', 'any']),
+  epoch: z.number(),
+});
+
 /*
  * Unknown fields are kept, because a later release may have written them, and a record is always
  * written as a whole.
@@ -114,6 +126,7 @@ const logRecord = z.looseObject({
       earlierCounts: z.array(z.number()).exactOptional(),
       generationEnds: z.array(z.number()).exactOptional(),
       isDeletedWithAll: z.boolean().exactOptional(),
+      keyPlacement: keyPlacementRecord.exactOptional(),
     })
     .exactOptional(),
   restore: z

@@ -56,6 +56,17 @@ export interface LogStream {
 /** What the creator of a log can choose besides its settings. It cannot be changed. */
 export type LogPurpose = Pick<CatalogLog, 'deadLettersOf'> & Partial<Pick<LogStream, 'contentType' | 'ttlSeconds'>>;
 
+/** Whether a compacted log refuses a key in another partition than that of its hash. */
+export interface KeyPlacement {
+  /**
+   * `auto`: not yet. `closing`: it does, and is searched for such keys. `hash`: it does, and holds
+   * none. `any`: an operator has ruled it out.
+   */
+  readonly state: 'auto' | 'closing' | 'hash' | 'any';
+  /** The number of changes so far. */
+  readonly epoch: number;
+}
+
 /** The place of a log in a partitioned log, whose name is the log's without the last part. */
 export interface LogPartition extends Partitioning {
   /** The id of the partitioned log. */
@@ -68,6 +79,8 @@ export interface LogPartition extends Partitioning {
   readonly generationEnds?: readonly number[];
   /** It was deleted with the partitioned log, and comes back with it. */
   readonly isDeletedWithAll?: boolean;
+  /** That of the partitioned log. */
+  readonly keyPlacement?: KeyPlacement;
 }
 
 /** Marks a log that is being filled from a backup. Until it is complete, it counts as deleted. */
@@ -248,6 +261,8 @@ export interface ChangeOptions extends Cancellation {
   readonly unchangedSince?: bigint | undefined;
   /** Whether `change` may give `compaction` to a log without it. Default: false. */
   readonly enablesCompaction?: boolean | undefined;
+  /** For `change` of a partitioned log: see {@link KeyPlacement}. Default: unchanged. */
+  readonly keyPlacement?: 'any' | 'auto' | undefined;
 }
 
 /** Logs that divide records by key: `orders/0`, `orders/1` and so on for the name `orders`. */
@@ -262,6 +277,8 @@ export interface PartitionedLog extends Partitioning {
   readonly deletedMs?: number;
   /** The log was deleted before the partitions from this number on were created. */
   readonly missingFrom?: number;
+  /** Default: `auto`, in epoch 0. */
+  readonly keyPlacement?: KeyPlacement;
   /** `logCount` is the number of partitions that the backup has. */
   readonly restore?: UnfinishedRestore & { readonly logCount: number };
 }
@@ -343,6 +360,8 @@ export interface PartitionedCatalog {
     options?: Cancellation,
   ): Promise<PartitionedLog>;
   change(id: string, settings: Partial<LogSettings>, options?: ChangeOptions): Promise<PartitionedLog>;
+  /** Changes nothing unless this is the log's next epoch. All partitions then have the result. */
+  placeKeys(id: string, placement: KeyPlacement, options?: Cancellation): Promise<PartitionedLog>;
   /** Adds partitions, unless the log has this count already. Does not wait for the fences. */
   grow?(id: string, wanted: WantedGrowth, options?: Cancellation): Promise<PartitionedLog>;
   delete(id: string, options?: ChangeOptions): Promise<PartitionedLog & Pick<DeletedLog, 'isSealPending'>>;
@@ -365,7 +384,7 @@ export interface LogInBackup extends Pick<CatalogLog, 'settings' | 'stream'> {
 /** A log to restore: one of `logs`, or with `partitioned` its partitions. */
 export interface WantedRestore extends UnfinishedRestore, Pick<NameOptions, 'isForced'> {
   readonly name: string;
-  readonly partitioned?: Pick<PartitionedLog, keyof Partitioning | 'settings' | 'contentType'>;
+  readonly partitioned?: Pick<PartitionedLog, keyof Partitioning | 'settings' | 'contentType' | 'keyPlacement'>;
   readonly logs: readonly LogInBackup[];
   /** Only checks the settings and the name, and returns no logs. */
   readonly isDryRun?: boolean;

@@ -2,7 +2,7 @@ import { countsOf, isLogName, partitionHashes, partitionsMax } from '@commitlog/
 import type { SystemStore } from '@commitlog/cluster';
 import type { KeyValue, Operation } from '@commitlog/kv';
 import * as z from 'zod';
-import { ownCopy, parserOf, settingsRecord, textOf } from './catalog-records.js';
+import { keyPlacementRecord, ownCopy, parserOf, settingsRecord, textOf } from './catalog-records.js';
 import type { CatalogLog, LogPartition, LogSettings, PartitionedLog } from './catalog-types.js';
 import type { Part } from './transact.js';
 
@@ -23,7 +23,7 @@ export interface Task {
   readonly isTentative?: boolean;
   /** As in `NameOptions`. */
   readonly isForced?: boolean;
-  /** For `change`: the settings to replace. */
+  /** For `change`: the settings to replace. Each change also hands on `keyPlacement`. */
   readonly changed?: readonly (keyof LogSettings)[];
   /** For `grow`: the new count. The log gets it with the last step. */
   readonly count?: number;
@@ -53,6 +53,7 @@ const parse = parserOf(
     createdMs: z.number(),
     deletedMs: z.number().exactOptional(),
     missingFrom: z.number().exactOptional(),
+    keyPlacement: keyPlacementRecord.exactOptional(),
     restore: z
       .looseObject({ source: z.string(), pointMs: z.number().exactOptional(), logCount: z.number() })
       .exactOptional(),
@@ -166,12 +167,12 @@ export function placeIn(
   index: number,
   before?: Pick<LogPartition, 'generationEnds'>,
 ): LogPartition {
-  const { id, count, hash, earlierCounts } = all;
+  const { id, count, hash, earlierCounts, keyPlacement } = all;
   const growth = earlierCounts && {
     earlierCounts,
     generationEnds: before?.generationEnds?.slice(0, earlierCounts.length) ?? [],
   };
-  return { of: id, index, count, hash, ...growth };
+  return { of: id, index, count, hash, ...growth, ...(keyPlacement && { keyPlacement }) };
 }
 
 /** Whether a partition still accepts the keys of an earlier generation. */

@@ -328,6 +328,7 @@ export class NodeLogs {
       isPartitioning: () => features.has('partitionedLogs'),
       hasHyphenParts: () => features.has('hyphenParts'),
       hasGrowth: () => features.has('growth'),
+      hasKeyPlacement: () => features.has('keyPlacement'),
       // Any backup may contain blanks.
       hasRestores: () => features.has('logRestore') && features.has('transactions'),
       hasRestoredLetters: () => features.has('restoredLetters'),

@@ -230,7 +230,14 @@ export interface PartitionedLogDescription {
     | undefined;
   /** As in LogDescription. */
   archive?: Archive | undefined;
-  restore?: UnfinishedRestore | undefined;
+  restore?:
+    | UnfinishedRestore
+    | undefined;
+  /**
+   * `hash`: the log refuses a key in another partition than that of its hash, and holds none.
+   * `any`: it never refuses one. Absent: it accepts them, but may change to `hash` by itself.
+   */
+  keyPlacement?: string | undefined;
 }
 
 /** A log whose first records are those of another one. */
@@ -481,11 +488,12 @@ export interface FindKeyRequest {
   maxBytes?:
     | bigint
     | undefined;
-  /**
-   * Also searches the partitions that the key's hash does not select, and needs `consume` for all.
-   * The value that was appended last counts. A tombstone does not delete a value in one of those.
-   */
-  allPartitions?: boolean | undefined;
+  /** Has no effect: a lookup searches all partitions in which the key can be. */
+  allPartitions?:
+    | boolean
+    | undefined;
+  /** The search may leave out the records that were appended before this time, in ms since 1970. */
+  notBeforeMs?: bigint | undefined;
 }
 
 export interface FindKeyResponse {
@@ -493,7 +501,7 @@ export interface FindKeyResponse {
   found?:
     | FoundKey
     | undefined;
-  /** As in the request. Servers of earlier releases ignore it there, and leave this out. */
+  /** As in the request. The SDK of release 0.5.0 requires that. */
   allPartitions?: boolean | undefined;
 }
 
@@ -642,7 +650,11 @@ export interface ChangePartitionedLogRequest {
   unchangedSince?: bigint | undefined;
   compaction?: Compaction | undefined;
   enablesCompaction?: boolean | undefined;
-  archive?: Archive | undefined;
+  archive?:
+    | Archive
+    | undefined;
+  /** `any`, or `auto` to undo that: see PartitionedLogDescription. Needs protocol number 19. */
+  keyPlacement?: string | undefined;
 }
 
 export interface ChangePartitionedLogResponse {
@@ -2164,6 +2176,7 @@ function createBasePartitionedLogDescription(): PartitionedLogDescription {
     growth: undefined,
     archive: undefined,
     restore: undefined,
+    keyPlacement: undefined,
   };
 }
 
@@ -2219,6 +2232,9 @@ export const PartitionedLogDescription: MessageFns<PartitionedLogDescription> = 
     }
     if (message.restore !== undefined) {
       UnfinishedRestore.encode(message.restore, writer.uint32(194).fork()).join();
+    }
+    if (message.keyPlacement !== undefined) {
+      writer.uint32(202).string(message.keyPlacement);
     }
     return writer;
   },
@@ -2356,6 +2372,14 @@ export const PartitionedLogDescription: MessageFns<PartitionedLogDescription> = 
             message.restore = UnfinishedRestore.decode(reader, reader.uint32());
             continue;
           }
+          case 25: {
+            if (tag !== 202) {
+              break;
+            }
+
+            message.keyPlacement = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2406,6 +2430,7 @@ export const PartitionedLogDescription: MessageFns<PartitionedLogDescription> = 
     message.restore = (object.restore !== undefined && object.restore !== null)
       ? UnfinishedRestore.fromPartial(object.restore)
       : undefined;
+    message.keyPlacement = object.keyPlacement ?? undefined;
     return message;
   },
 };
@@ -4121,7 +4146,7 @@ export const FindStrayKeysResponse: MessageFns<FindStrayKeysResponse> = {
 };
 
 function createBaseFindKeyRequest(): FindKeyRequest {
-  return { name: "", key: new Uint8Array(0), maxBytes: undefined, allPartitions: undefined };
+  return { name: "", key: new Uint8Array(0), maxBytes: undefined, allPartitions: undefined, notBeforeMs: undefined };
 }
 
 export const FindKeyRequest: MessageFns<FindKeyRequest> = {
@@ -4140,6 +4165,12 @@ export const FindKeyRequest: MessageFns<FindKeyRequest> = {
     }
     if (message.allPartitions !== undefined) {
       writer.uint32(104).bool(message.allPartitions);
+    }
+    if (message.notBeforeMs !== undefined) {
+      if (BigInt.asIntN(64, message.notBeforeMs) !== message.notBeforeMs) {
+        throw new globalThis.Error("value provided for field message.notBeforeMs of type int64 too large");
+      }
+      writer.uint32(112).int64(message.notBeforeMs);
     }
     return writer;
   },
@@ -4189,6 +4220,14 @@ export const FindKeyRequest: MessageFns<FindKeyRequest> = {
             message.allPartitions = reader.bool();
             continue;
           }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.notBeforeMs = reader.int64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4212,6 +4251,9 @@ export const FindKeyRequest: MessageFns<FindKeyRequest> = {
       ? BigInt(object.maxBytes)
       : undefined;
     message.allPartitions = object.allPartitions ?? undefined;
+    message.notBeforeMs = (object.notBeforeMs !== undefined && object.notBeforeMs !== null)
+      ? BigInt(object.notBeforeMs)
+      : undefined;
     return message;
   },
 };
@@ -5449,6 +5491,7 @@ function createBaseChangePartitionedLogRequest(): ChangePartitionedLogRequest {
     compaction: undefined,
     enablesCompaction: undefined,
     archive: undefined,
+    keyPlacement: undefined,
   };
 }
 
@@ -5477,6 +5520,9 @@ export const ChangePartitionedLogRequest: MessageFns<ChangePartitionedLogRequest
     }
     if (message.archive !== undefined) {
       Archive.encode(message.archive, writer.uint32(130).fork()).join();
+    }
+    if (message.keyPlacement !== undefined) {
+      writer.uint32(138).string(message.keyPlacement);
     }
     return writer;
   },
@@ -5550,6 +5596,14 @@ export const ChangePartitionedLogRequest: MessageFns<ChangePartitionedLogRequest
             message.archive = Archive.decode(reader, reader.uint32());
             continue;
           }
+          case 17: {
+            if (tag !== 138) {
+              break;
+            }
+
+            message.keyPlacement = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5582,6 +5636,7 @@ export const ChangePartitionedLogRequest: MessageFns<ChangePartitionedLogRequest
     message.archive = (object.archive !== undefined && object.archive !== null)
       ? Archive.fromPartial(object.archive)
       : undefined;
+    message.keyPlacement = object.keyPlacement ?? undefined;
     return message;
   },
 };

@@ -54,6 +54,22 @@ export interface GetBoundsResponse {
   stableEndOffset?: number | undefined;
 }
 
+export interface CheckKeysRequest {
+  log: string;
+  /** As in AppendRequest. */
+  logId?:
+    | string
+    | undefined;
+  /** 0, or `next_offset` of the previous response. */
+  fromOffset: number;
+}
+
+export interface CheckKeysResponse {
+  hasMisplaced: boolean;
+  /** Where the search continues. Absent once it has seen all acknowledged records. */
+  nextOffset?: number | undefined;
+}
+
 export interface FindTimeRequest {
   log: string;
   /** As in AppendRequest. */
@@ -618,6 +634,152 @@ export const GetBoundsResponse: MessageFns<GetBoundsResponse> = {
     message.endOffset = object.endOffset ?? 0;
     message.isClosed = object.isClosed ?? false;
     message.stableEndOffset = object.stableEndOffset ?? undefined;
+    return message;
+  },
+};
+
+function createBaseCheckKeysRequest(): CheckKeysRequest {
+  return { log: "", logId: undefined, fromOffset: 0 };
+}
+
+export const CheckKeysRequest: MessageFns<CheckKeysRequest> = {
+  encode(message: CheckKeysRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.log !== "") {
+      writer.uint32(10).string(message.log);
+    }
+    if (message.logId !== undefined) {
+      writer.uint32(18).string(message.logId);
+    }
+    if (message.fromOffset !== 0) {
+      writer.uint32(24).uint64(message.fromOffset);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CheckKeysRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCheckKeysRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.log = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.fromOffset = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<CheckKeysRequest>, I>>(base?: I): CheckKeysRequest {
+    return CheckKeysRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<CheckKeysRequest>, I>>(object: I): CheckKeysRequest {
+    const message = createBaseCheckKeysRequest();
+    message.log = object.log ?? "";
+    message.logId = object.logId ?? undefined;
+    message.fromOffset = object.fromOffset ?? 0;
+    return message;
+  },
+};
+
+function createBaseCheckKeysResponse(): CheckKeysResponse {
+  return { hasMisplaced: false, nextOffset: undefined };
+}
+
+export const CheckKeysResponse: MessageFns<CheckKeysResponse> = {
+  encode(message: CheckKeysResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.hasMisplaced !== false) {
+      writer.uint32(8).bool(message.hasMisplaced);
+    }
+    if (message.nextOffset !== undefined) {
+      writer.uint32(16).uint64(message.nextOffset);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CheckKeysResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCheckKeysResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.hasMisplaced = reader.bool();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.nextOffset = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<CheckKeysResponse>, I>>(base?: I): CheckKeysResponse {
+    return CheckKeysResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<CheckKeysResponse>, I>>(object: I): CheckKeysResponse {
+    const message = createBaseCheckKeysResponse();
+    message.hasMisplaced = object.hasMisplaced ?? false;
+    message.nextOffset = object.nextOffset ?? undefined;
     return message;
   },
 };
@@ -1352,6 +1514,18 @@ export const RequestServiceDefinition = {
       requestType: FindTimeRequest as typeof FindTimeRequest,
       requestStream: false,
       responseType: FindTimeResponse as typeof FindTimeResponse,
+      responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
+    },
+    /**
+     * Searches a part of a compacted partition for keys whose hash selects another one. While its log
+     * is closing, the partition is fenced first. Needs protocol number 19.
+     */
+    checkKeys: {
+      name: "CheckKeys",
+      requestType: CheckKeysRequest as typeof CheckKeysRequest,
+      requestStream: false,
+      responseType: CheckKeysResponse as typeof CheckKeysResponse,
       responseStream: false,
       options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
     },
