@@ -4,11 +4,11 @@ import type { SystemStore } from '@commitlog/cluster';
 import { KvError } from '@commitlog/kv';
 import { type Marker, randomProducerId, randomSdkId } from '@commitlog/replicated-log';
 import type { Clock, Logger, Random, Timer } from '@commitlog/runtime';
-import { noteUse } from './kafka/kafka-expiry.js';
 import { acceptPending, commitGrowth } from './kafka/kafka-groups.js';
 import type { LogIndex } from './logs/log-index.js';
 import { cursorOf, notOwner } from './members/ownership.js';
 import type { FindGroup, Rounds, Step } from './rounds/rounds.js';
+import { noteUse } from './state/kafka-use.js';
 import { abortDirectly } from './transactions/direct-aborts.js';
 import { type Markers, MarkerWriter, markerOf } from './transactions/markers.js';
 import {

@@ -1,8 +1,8 @@
 import { ownCopy } from '@commitlog/catalog/internal';
 import { pagesOf } from '@commitlog/cluster/internal';
 import type { ServedLog } from '@commitlog/replicated-log';
-import { isIdleKafkaGroup } from '../kafka/kafka-expiry.js';
 import { CursorScan, decodeGroup, groupKeys, parseGroupKey, type StoredCursor } from '../state/group-records.js';
+import { isIdleKafkaGroup } from '../state/kafka-use.js';
 import { shownProgress } from '../state/shares.js';
 import { unfinishedFrom } from './unfinished.js';
 import { type LocalLog, type ScannedGroup, type WaitingLogsComponents, waitingLogs } from './waiting-logs.js';

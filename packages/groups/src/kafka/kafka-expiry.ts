@@ -3,14 +3,10 @@ import type { Clock, Logger } from '@commitlog/runtime';
 import type { ExpiryRule } from '../rounds/expiry-scan.js';
 import type { Rounds } from '../rounds/rounds.js';
 import type { Group } from '../state/group.js';
-import { decodeGroup, decodeRoster, parseGroupKey, type StoredGroup } from '../state/group-records.js';
+import { decodeGroup, decodeRoster, parseGroupKey } from '../state/group-records.js';
+import { isIdleKafkaGroup, noteUse } from '../state/kafka-use.js';
 import { keysMaxForIdle, valueBytes } from '../state/key-limits.js';
 
-const hourMs = 3_600_000;
-/** As Kafka's `offsets.retention.minutes`. */
-const idleMs = 7 * 24 * hourMs;
-/** The time of a group's last use is stored with this precision. */
-const precisionMs = hourMs;
 /** A round loads its groups one by one, and other requests wait for it. */
 const groupsPerRound = 200;
 
@@ -28,17 +24,6 @@ interface IdleGroup {
   readonly usedMs: number;
   /** How much it counts towards the limit. */
   keys: number;
-}
-
-/** Notes that a group has a Kafka client as a member, or gets a commit. */
-export function noteUse(group: Group, wallMs: number): void {
-  const { kafkaUsedMs = wallMs } = group.record;
-  if (wallMs - kafkaUsedMs >= precisionMs) group.record = { ...group.record, kafkaUsedMs: wallMs };
-}
-
-/** Whether only Kafka clients have used a group, and it has had no member or commit for a week. */
-export function isIdleKafkaGroup({ kafkaUsedMs }: StoredGroup, wallMs: number): boolean {
-  return kafkaUsedMs !== undefined && wallMs - kafkaUsedMs > idleMs + precisionMs;
 }
 
 /**

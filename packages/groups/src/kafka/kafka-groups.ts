@@ -21,9 +21,9 @@ import {
   type Synced,
   type SyncRequest,
 } from '../state/kafka-protocol.js';
+import { noteUse } from '../state/kafka-use.js';
 import { cursorGrowth, type Growth, memberGrowth } from '../state/key-limits.js';
 import type { TransactionTable } from '../transactions/transaction-table.js';
-import { noteUse } from './kafka-expiry.js';
 
 /** While a group has members, the coordinator checks this often that it still leads, in ms. */
 const checkMs = 500;

@@ -33,7 +33,7 @@ export interface StoredGroup {
   readonly subscriptions?: readonly Subscription[] | undefined;
   /** A restore has written this record. */
   readonly isRestored?: boolean | undefined;
-  /** When a group that only Kafka clients have used was last in use: see `kafka-expiry.ts`. */
+  /** When a group that only Kafka clients have used was last in use: see `kafka-use.ts`. */
   readonly kafkaUsedMs?: number | undefined;
   /** Above the epochs of all cursors that were deleted while their logs existed. */
   readonly firstEpoch?: number | undefined;
