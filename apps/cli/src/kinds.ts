@@ -1,4 +1,4 @@
-import { byteUnits, clearerUnit, isWithoutUnit, parseQuantity, timeUnits, type Units } from '@commitlog/runtime';
+import { byteUnits, clearerUnit, parseQuantity, timeUnits, type Units } from '@commitlog/runtime';
 import { InvalidArgumentError } from 'commander';
 
 /*
@@ -9,11 +9,6 @@ import { InvalidArgumentError } from 'commander';
 /** A duration in ms, at least 1: `10s`, `"500 ms"`, `1h30m`. A number without a unit is in ms. */
 export function duration(text: string): number {
   return quantity(text, { units: timeUnits, min: 1, example: '10s' });
-}
-
-/** As {@link duration}, for an age after which data is removed. `30` must not mean 30 ms. */
-export function durationWithUnit(text: string): number {
-  return quantity(isWithoutUnit(text) ? '' : text, { units: timeUnits, min: 1, example: '30d' });
 }
 
 /** As {@link duration}, but it may be 0. */

@@ -23,8 +23,6 @@ export interface BackupOptions {
    * disagrees with the cluster's. Default: no record goes.
    */
   readonly keepWithinMs?: number | undefined;
-  /** With `keepWithinMs`: whether the last point of each vanished log stays. Default: false. */
-  readonly keepsVanishedLogs?: boolean | undefined;
   /** Ends the run with its reason. The backup stays usable. */
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: (log: string, recordsLeft: number) => void;
@@ -52,7 +50,7 @@ export async function backUp(
   client: Commitlog,
   options: BackupOptions = {},
 ): Promise<BackupResult> {
-  const { keepsVanishedLogs = false, repairs = false } = options;
+  const { repairs = false } = options;
   const { onProgress = () => {}, onWait = () => {}, onWarning = () => {} } = options;
   let { keepWithinMs } = options;
   // Each log that is being read listens to it, and Node.js warns of more than ten listeners.
@@ -72,11 +70,11 @@ export async function backUp(
   }
   const transactions = new OpenTransactions({ clockErrorMs, signal }, { clock: place.clock, onWait });
   const result = await update(place, client, {
-    ...{ only: options.log, keepWithinMs, keepsVanishedLogs, clockErrorMs, repairs },
+    ...{ only: options.log, keepWithinMs, clockErrorMs, repairs },
     ...{ signal, transactions, onProgress, onWarning },
   });
   if (keepWithinMs !== undefined) {
-    await removeUnneededRecords(place, { keepWithinMs, keepsVanishedLogs, signal, onWarning });
+    await removeUnneededRecords(place, { keepWithinMs, signal, onWarning });
   }
   return result;
 }

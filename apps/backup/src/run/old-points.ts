@@ -5,8 +5,6 @@ import { damageOf, type EarlierPoint, keptPoints } from '../points.js';
 import { listed } from '../words.js';
 
 export interface OldPointOptions {
-  /** Whether an old point stays if it is the last one that has a log. */
-  readonly keepsVanishedLogs: boolean;
   readonly onWarning: (message: string) => void;
 }
 
@@ -20,23 +18,17 @@ export interface OldPointOptions {
 export async function forgetOldPoints(
   { newest, isOld }: { readonly newest: BackupContents; readonly isOld: (point: EarlierPoint) => boolean },
   { place, change }: OpenBackup,
-  { keepsVanishedLogs, onWarning }: OldPointOptions,
+  { onWarning }: OldPointOptions,
 ): Promise<readonly string[]> {
   const points = await keptPoints(place);
   const old = points.filter(isOld);
   if (old.length === 0) return [];
   const lastCopies = await lastCopiesIn(points, newest);
   const names = [...new Set(old.flatMap((point) => lastCopies.get(point) ?? []))];
-  const [title, advice] = keepsVanishedLogs
-    ? [
-        'old restore points stay, because they have the last copy of these logs',
-        '`commitlog log restore NAME --from BACKUP` gets one back.',
-      ]
-    : ['this run removes the last copy of these logs', 'They vanished longer ago than the time of --keep-within.'];
-  listed(title, names, advice).forEach(onWarning);
-  const forgotten = keepsVanishedLogs ? old.filter((point) => !lastCopies.has(point)) : old;
-  await change.forget(forgotten.map(({ name }) => name));
-  return keepsVanishedLogs ? [] : names;
+  const advice = 'They vanished longer ago than the time of --keep-within.';
+  listed('this run removes the last copy of these logs', names, advice).forEach(onWarning);
+  await change.forget(old.map(({ name }) => name));
+  return names;
 }
 
 /** The names of the logs that each point has, and no later one. Other points are left out. */

@@ -8,7 +8,6 @@ import { listed } from '../words.js';
 
 interface Options {
   readonly keepWithinMs: number;
-  readonly keepsVanishedLogs: boolean;
   readonly signal: AbortSignal;
   readonly onWarning: (message: string) => void;
 }
@@ -32,7 +31,7 @@ export async function removeUnneededRecords(place: BackupPlace, options: Options
     const neededLogs = new Set(Array.from(needed.keys(), logOf));
     // No point may have named such a log, for example after an earlier release or an interruption.
     const isLast = (copy: string): boolean => !neededLogs.has(logOf(copy));
-    const unneeded = copies.filter((copy) => !needed.has(copy) && !(options.keepsVanishedLogs && isLast(copy)));
+    const unneeded = copies.filter((copy) => !needed.has(copy));
     const [title, advice] = ['this run removes these copies', 'No remaining restore point uses them.'];
     listed(title, unneeded.filter(isLast), advice).forEach(options.onWarning);
     for (const copy of unneeded) await change.remove(copy);

@@ -1,21 +1,23 @@
 import { type BlockingTransaction, blockingText } from '@commitlog/api';
 import { type BackupPlace, backUp, deleteCopies, listPoints, returnTo } from '@commitlog/backup';
+import { clearerUnit, timeUnits } from '@commitlog/runtime';
 import { type Command, Option } from 'commander';
 import { backupMessages, backupReport, damageLines, pointsReport } from '../backup/backup-report.js';
 import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../backup/place-options.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
 import { exitStatus, statusOf } from '../errors.js';
 import type { Invocation } from '../invocation.js';
-import { durationWithUnit, listOf, nonEmpty } from '../kinds.js';
+import { duration, listOf, nonEmpty } from '../kinds.js';
 import { withClient } from '../log-client.js';
 import { visibleLines } from '../presentation/invisible.js';
 import { Progress } from '../presentation/progress.js';
 import { some } from '../presentation/quantity.js';
 
+/** A wrong age must not end the nightly backups, so the run reports it after it has copied. */
 interface Age {
-  readonly ms: number;
-  /** `7m` is minutes here, but months in restic and borg. */
-  readonly hasBareM: boolean;
+  /** `undefined` if the unit is not clear. */
+  readonly ms?: number;
+  readonly problem?: string;
 }
 
 interface BackupOptions extends ConnectionOptions, PlaceOptions {
@@ -31,9 +33,6 @@ interface BackupOptions extends ConnectionOptions, PlaceOptions {
 /** The flags of a run, which the other actions refuse. */
 const ofRun = ['keepWithin', 'requireComplete', 'repair'];
 
-const bareMWarning =
-  'in --keep-within, "m" means minutes, not months. In case you meant months, this run keeps the last copy of each vanished log. Write "min" for minutes, or days for months, such as 210d';
-
 export function backupCommand(parent: Command, invocation: Invocation): void {
   withPlaceOptions(withConnection(parent.command('backup')))
     .description(
@@ -44,7 +43,7 @@ export function backupCommand(parent: Command, invocation: Invocation): void {
     .option(
       '--keep-within <age>',
       'remove older restore points, and the records that only they need, such as 30d (default: no record is removed)',
-      (text): Age => ({ ms: durationWithUnit(text), hasBareM: /\d\s*m(?![a-z])/i.test(text) }),
+      ageOf,
     )
     .option('--require-complete', 'exit with 1 if the backup lacks logs, groups or records that the cluster has')
     .option('--repair', 'also check all earlier records, and copy damaged ones again')
@@ -94,6 +93,12 @@ Examples:
     });
 }
 
+function ageOf(text: string): Age {
+  const clearer = clearerUnit(text, timeUnits);
+  if (clearer === undefined) return { ms: duration(text) };
+  return { problem: `--keep-within ${text}: expected ${clearer}. This run has removed nothing by its age` };
+}
+
 async function run(place: BackupPlace, options: BackupOptions, invocation: Invocation): Promise<void> {
   const { world } = invocation;
   const { log, repair: repairs, keepWithin } = options;
@@ -108,16 +113,17 @@ async function run(place: BackupPlace, options: BackupOptions, invocation: Invoc
     progress.end();
     world.err.write(`commitlog: the backup of "${name}" waits: ${visibleLines(blockingText(transaction))}\n`);
   };
-  if (keepWithin?.hasBareM) onWarning(bareMWarning);
-  const removal = { keepWithinMs: keepWithin?.ms, keepsVanishedLogs: keepWithin?.hasBareM };
+  const keepWithinMs = keepWithin?.ms;
   await withClient(options, invocation, async (client, signal) => {
-    const running = backUp(place, client, { log, repairs, ...removal, signal, onProgress, onWait, onWarning });
+    const running = backUp(place, client, { log, repairs, keepWithinMs, signal, onProgress, onWait, onWarning });
     const result = await running.finally(() => progress.end());
     invocation.print(backupReport(result, place.name, log));
     for (const message of backupMessages(result)) world.err.write(`commitlog: ${visibleLines(message)}\n`);
+    if (keepWithin?.problem !== undefined) world.err.write(`commitlog: ${visibleLines(keepWithin.problem)}\n`);
     const [failure] = result.kind === 'cluster' ? [...result.failures, ...result.groupFailures] : [];
     const isRefused = options.requireComplete && result.kind === 'cluster' && result.isIncomplete;
     if (failure !== undefined) invocation.status = statusOf(failure.error);
-    else if (isRefused || damageLines(result).length > 0) invocation.status = exitStatus.negative;
+    else if (isRefused || keepWithin?.problem !== undefined || damageLines(result).length > 0)
+      invocation.status = exitStatus.negative;
   });
 }

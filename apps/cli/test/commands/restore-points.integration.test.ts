@@ -195,13 +195,13 @@ describe.each(['directory', 'bucket'])('in a %s', (kind) => {
     return { ...place, points: async () => (await place.json('backup PLACE --list')).points as { time: string }[] };
   }
 
-  it('keeps the last copy of a log with `m`, and names it when `min` removes it', async () => {
+  it.each(['7m', '30'])('copies and removes nothing with %s, and names the log that `min` removes', async (age) => {
     const { run, has, points } = await withVanishedOrders();
     const [, second, third] = await points();
 
-    const { err } = await run('backup PLACE --keep-within 7m', after(1));
-    expect(err).toMatch(/Write "min".*they have the last copy of these logs:\n {2}orders\n/s);
-    expect(await points()).toMatchObject([{ time: second!.time }, { time: third!.time }, {}]);
+    const unclear = await run(`backup PLACE --keep-within ${age}`, after(1));
+    expect(unclear).toMatchObject({ status: 1, err: expect.stringContaining(`--keep-within ${age}: expected`) });
+    expect((await points()).slice(-3)).toMatchObject([{ time: second!.time }, { time: third!.time }, {}]);
     expect(await has('first ')).toBe(true);
 
     const removing = await run('backup PLACE --keep-within 7min --json', after(2));
@@ -300,13 +300,13 @@ it('keeps the records of a backup without points for the whole time', async () =
   expect(await has('first ')).toBe(false);
 });
 
-it('keeps with `m` the copy of a vanished log that no point has, and `min` names it', async () => {
+it('names the copy of a vanished log that no point has, when it removes it', async () => {
   const { client, run, json, has, place } = await withTrimmedLog();
   const { id } = await client.logs.delete('orders');
   await json('backup PLACE');
   for (const name of await readdir(place)) if (name.startsWith('BACKUP-')) await rm(join(place, name));
 
-  await json('backup PLACE --keep-within 7m', after(1));
+  await json('backup PLACE', after(1));
   expect(await has('first ')).toBe(true);
 
   expect((await run('backup PLACE --keep-within 7min', after(2))).err).toContain(`logs/${id}\n`);
@@ -358,7 +358,7 @@ it('removes no records while a point is damaged, until a repair removes that poi
 });
 
 it.each([
-  ['backup PLACE --keep-within 30', 'such as "30d"'],
+  ['backup PLACE --keep-within soon', 'such as'],
   ['backup PLACE --list --repair', 'cannot be used with'],
   ['backup PLACE --list', 'neither a backup'],
   ['restore PLACE new --node-id n1 --at 2027', 'Expected a time'],
