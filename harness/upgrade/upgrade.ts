@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { ApiError, adminV1, logV1 } from '@commitlog/api';
 import { peerProtocol, protocolNumbers } from '@commitlog/api/peer';
 import { canStartS3Server, createS3Server, type S3Server } from '@commitlog/bucket/test-server';
@@ -12,6 +13,7 @@ import { AgedCarrier } from './aged-carrier.js';
 import { BucketData } from './bucket-data.js';
 import { GrownLog } from './grown-log.js';
 import { KeyedData } from './keyed-data.js';
+import { checkLocks } from './locks.js';
 import { MixedGroup } from './mixed-group.js';
 import { NamedLogs } from './named-logs.js';
 import { NumericConcurrency } from './numeric-concurrency.js';
@@ -69,6 +71,7 @@ export async function upgradeFrom(settings: UpgradeSettings, say: (step: string)
   const { commit } = settings;
   say(`making ${commit} runnable`);
   const release = await runnableRelease(commit);
+  await checkLocks(release, join(settings.dir, 'locked'));
   const isManual = (await protocolOf(release)) >= manualFrom;
   const server = await s3ServerFor(release);
   try {

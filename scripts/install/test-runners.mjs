@@ -22,6 +22,9 @@ const { createTestCluster } = require('commitlog/testing');
 
 test('runs a worker', async () => {
   const connect = jest.spyOn(sdk, 'connect');
+  const warnings = [];
+  // Jest's own process, which prints the warnings.
+  require('node:vm').runInThisContext('process').on('warning', (warning) => warnings.push(warning.message));
   // The server loads its code for Kafka on demand.
   const cluster = await createTestCluster({ nodes: 1, kafka: true });
   const log = await sdk.connect({ servers: cluster.addresses, insecure: true, codec: sdk.text() });
@@ -34,6 +37,7 @@ test('runs a worker', async () => {
       log.consumer({ group: 'kitchen', logs: 'default', on: { deadLetter } }).run(handler).catch(reject);
     });
     expect(handler.mock.calls.map(([{ value }]) => value)).toEqual(['tea', 'tea']);
+    expect(warnings).toEqual([]);
   } finally {
     await log.close();
     await cluster.stop();

@@ -1,7 +1,8 @@
 /**
  * For tests: `node --import` this file to give a program the file rules of Windows. Paths have
  * backslashes, all users seem to have access, only writable files can be synced, an open file
- * cannot be replaced, and there is no /proc. It does not imitate drives, signals or sockets.
+ * cannot be replaced, there is no /proc, and there are named pipes. It does not imitate drives or
+ * signals.
  */
 // These read the platform when they load, and must see the real one.
 import 'node:child_process';
@@ -9,6 +10,7 @@ import 'node:dgram';
 import 'node:os';
 import fs from 'node:fs';
 import { registerHooks, syncBuiltinESMExports } from 'node:module';
+import net from 'node:net';
 
 /** @type {Map<number, { path: string, isWritable: boolean }>} by descriptor */
 const opened = new Map();
@@ -78,6 +80,17 @@ for (const owner of [fs, fs.promises]) {
   }
 }
 for (const name of ['rename', 'link']) wrap(fs.promises, name, (real, ...paths) => real(...paths.map(onThisSystem)));
+
+/** Like a named pipe, an abstract socket of Linux has no file, and ends with its process. */
+const asSocket = (/** @type {any} */ path) => path?.replace?.(/^\\\\\.\\pipe\\/, '\0') ?? path;
+wrap(net, 'connect', (connect, path, ...rest) => connect(asSocket(path), ...rest));
+wrap(net, 'createServer', (createServer, ...args) => {
+  const server = createServer(...args);
+  wrap(server, 'listen', (listen, options, ...rest) =>
+    listen.call(server, options?.path ? { ...options, path: asSocket(options.path) } : options, ...rest),
+  );
+  return server;
+});
 syncBuiltinESMExports();
 
 registerHooks({ resolve: (name, context, next) => next(name === 'node:path' ? 'node:path/win32' : name, context) });

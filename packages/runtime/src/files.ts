@@ -82,6 +82,7 @@ export interface Files {
 
   /**
    * Locks a directory for one owner until `release`, or until the owner's process ends in any way.
+   * A copy of the directory is not locked.
    *
    * @throws LockedError if another owner, in this process or another, has locked it
    */

@@ -97,8 +97,8 @@ export class DataDirectory {
    */
   static async open(path: string, { files }: { readonly files: Files }): Promise<DataDirectory> {
     await files.makeDirectory(path);
-    // The lock is a file: on a full disk it needs the space that was reserved for it (nats-server
-    // 5382).
+    // The lock leaves a file. A full disk that copies on write, such as Btrfs, needs the reserved
+    // space for it (nats-server 5382).
     const reserve = new Reserve(path, files);
     const lock = await reserve.spend(() => files.lock(path));
     try {

@@ -1,12 +1,10 @@
 /**
  * A process that locks a directory. It prints `ready` and reads commands: `take` locks and prints
- * `taken` or the error; `release` releases; `starve` opens files until one descriptor is left
- * (`starve wholly`: none); `feed` closes them. It ends with its standard input. With the second
- * argument `without /proc`, it cannot read files there.
+ * `taken` or the error; `check` prints `free` or the error; `release` releases; `starve` opens
+ * files until two descriptors are left (`starve wholly`: none); `feed` closes them. It ends with
+ * its standard input.
  */
 import { closeSync, openSync } from 'node:fs';
-import fs from 'node:fs/promises';
-import { syncBuiltinESMExports } from 'node:module';
 import { createInterface } from 'node:readline';
 import type { Lock } from '../../src/index.js';
 import { nodeFiles } from '../../src/node/index.js';
@@ -14,13 +12,6 @@ import { nodeFiles } from '../../src/node/index.js';
 const directory = process.argv[2]!;
 let lock: Lock | undefined;
 const hoarded: number[] = [];
-
-if (process.argv[3] === 'without /proc') {
-  const { readFile } = fs;
-  fs.readFile = ((path: string, encoding: 'utf8') =>
-    readFile(path.startsWith('/proc/') ? '/no/such/file' : path, encoding)) as typeof readFile;
-  syncBuiltinESMExports();
-}
 
 function starve(left: number): void {
   try {
@@ -36,6 +27,9 @@ for await (const command of createInterface({ input: process.stdin })) {
     if (command === 'take') {
       lock = await nodeFiles.lock(directory);
       console.log('taken');
+    } else if (command === 'check') {
+      await nodeFiles.requireUnlocked!(directory);
+      console.log('free');
     } else if (command === 'release') {
       await lock?.release();
       console.log('released');
@@ -43,7 +37,7 @@ for await (const command of createInterface({ input: process.stdin })) {
       for (const descriptor of hoarded.splice(0)) closeSync(descriptor);
       console.log('fed');
     } else {
-      starve(command === 'starve' ? 1 : 0);
+      starve(command === 'starve' ? 2 : 0);
       console.log('starved');
     }
   } catch (error) {

@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import fs, { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, type TestContext, test, vi } from 'vitest';
 import { type Lock, LockedError } from '../../src/index.js';
 import { nodeFiles } from '../../src/node/index.js';
 import { requireUnlocked } from '../../src/node/lock.js';
@@ -21,17 +21,33 @@ afterEach(async () => {
   await rm(directory, { recursive: true });
 });
 
-type Command = 'take' | 'release' | 'starve' | 'starve wholly' | 'feed';
+type Command = 'take' | 'check' | 'release' | 'starve' | 'starve wholly' | 'feed';
+
+interface Owner {
+  readonly child: ChildProcess;
+  tell(command: Command): Promise<string>;
+  /** What it has printed on standard error. */
+  errors(): string;
+}
+
+/** Runs a command with its own process ids, network and host name. */
+const inContainer = [
+  ...['unshare', '--pid', '--net', '--uts', '--fork', '--kill-child', '--mount-proc'],
+  ...['sh', '-c', 'echo box >/proc/sys/kernel/hostname && exec "$0" "$@"'],
+];
 
 /** Another process with a limit of 256 descriptors, and its answers to commands. */
-async function startOwner(
-  system?: 'without /proc',
-): Promise<{ child: ChildProcess; tell(command: Command): Promise<string> }> {
+async function startOwner({
+  dir = directory,
+  wrapper = [] as string[],
+  options = [] as string[],
+} = {}): Promise<Owner> {
   const script = fileURLToPath(new URL('./lock-owner.ts', import.meta.url));
-  const args = ['--conditions=@commitlog/source', '--import', 'tsx', script, directory, system ?? ''];
-  const limited = ['-c', 'ulimit -n 256 && exec "$0" "$@"', process.execPath, ...args];
-  const child = spawn('sh', limited, { stdio: ['pipe', 'pipe', 'inherit'] });
+  const node = [process.execPath, '--conditions=@commitlog/source', '--import', 'tsx', ...options, script, dir];
+  const child = spawn('sh', ['-c', 'ulimit -n 256 && exec "$0" "$@"', ...wrapper, ...node]);
   children.push(child);
+  let errors = '';
+  child.stderr.on('data', (chunk) => (errors += chunk));
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
   expect((await lines.next()).value).toBe('ready');
   return {
@@ -40,32 +56,30 @@ async function startOwner(
       child.stdin.write(`${command}\n`);
       return String((await lines.next()).value);
     },
+    errors: () => errors,
   };
 }
 
 async function kill(child: ChildProcess): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;
-  const exited = once(child, 'exit');
+  const exited = once(child, 'close');
   child.kill('SIGKILL');
   await exited;
 }
 
 /** The lock file. */
-async function lockFile(): Promise<string> {
-  const names = (await readdir(directory)).filter((name) => /^LOCK-\d+$/.test(name));
-  return join(directory, names.sort().at(-1)!);
+async function lockFile(dir = directory): Promise<string> {
+  const names = (await readdir(dir)).filter((name) => /^LOCK-\d+$/.test(name));
+  return join(dir, names.sort().at(-1)!);
 }
 
-interface Holder {
-  boot: string;
-  pid: number;
-  started: string;
-}
-
-/** Edits the owner in the lock file. */
-async function editHolder(edit: (holder: Holder) => Holder): Promise<void> {
-  const path = await lockFile();
-  await writeFile(path, `${JSON.stringify(edit(JSON.parse(await readFile(path, 'utf8')) as Holder))}\n`);
+/** Leaves the lock file of release 0.5.0, which names this process, without a kernel lock. */
+async function lockLikeOlderRelease(changes: object = {}, dir = directory): Promise<void> {
+  const lock = await nodeFiles.lock(dir);
+  const path = await lockFile(dir);
+  const { boot, pid, started, directory: id } = JSON.parse(await readFile(path, 'utf8'));
+  await lock.release();
+  await writeFile(path, `${JSON.stringify({ boot, pid, started, directory: id, path: dir, ...changes })}\n`);
 }
 
 /** The results of several attempts, each of which must be a lock or a refusal. */
@@ -107,12 +121,24 @@ describe('an owner in this process', () => {
     await lock.release();
   });
 
-  test('holds its directory also under a mount with another device number', async () => {
+  test('keeps the lock when its file is deleted', async () => {
     const lock = await nodeFiles.lock(directory);
-    await editHolder((holder) => ({ ...holder, directory: '0:0' }));
-    await fs.symlink(directory, join(directory, 'mounted'));
-    await expect(nodeFiles.lock(join(directory, 'mounted'))).rejects.toThrow(LockedError);
+    await rm(await lockFile());
+    await expect(nodeFiles.lock(directory)).rejects.toMatchObject({ holder: 'another process' });
+    await expect(requireUnlocked(directory)).rejects.toThrow(LockedError);
     await lock.release();
+  });
+
+  // On NFS, another machine sees the lock of the file, but not that of the directory.
+  test('keeps out a contender that shares only the file with it', async () => {
+    const lock = await nodeFiles.lock(directory);
+    const remote = join(directory, 'remote');
+    await fs.mkdir(remote);
+    await fs.link(await lockFile(), join(remote, 'LOCK-1'));
+    await expect(nodeFiles.lock(remote)).rejects.toThrow(LockedError);
+    await expect(requireUnlocked(remote)).rejects.toThrow(LockedError);
+    await lock.release();
+    await (await nodeFiles.lock(remote)).release();
   });
 
   test('leaves one small file after locking and releasing a hundred times', async () => {
@@ -140,6 +166,57 @@ describe('an owner in another process', () => {
     expect(await owner.tell('take')).toBe('taken');
   });
 
+  test('stays out after the owner has copied and checked its directory', async () => {
+    const other = await startOwner();
+    const lock = await nodeFiles.lock(directory);
+    await readFile(await lockFile());
+    await expect(requireUnlocked(directory)).rejects.toThrow(LockedError);
+    expect(await other.tell('take')).toContain('LockedError');
+    await lock.release();
+  });
+
+  test('prints no warning, and needs no addon', async () => {
+    const owner = await startOwner({ options: ['--no-addons'] });
+    expect(await owner.tell('take')).toBe('taken');
+    expect(await owner.tell('release')).toBe('released');
+    await kill(owner.child);
+    expect(owner.errors()).toBe('');
+  });
+
+  test('fails if Node.js cannot ask the kernel', async () => {
+    const owner = await startOwner({ options: ['--no-experimental-ffi'] });
+    expect(await owner.tell('take')).toContain('needs the module node:ffi');
+  });
+
+  test('excludes, and is excluded by, an owner in another container', async ({ skip }) => {
+    skip(spawnSync(inContainer[0]!, [...inContainer.slice(1), 'true']).status !== 0, 'this process may not unshare');
+    const owner = await startOwner({ wrapper: inContainer });
+    const lock = await nodeFiles.lock(directory);
+    expect(await owner.tell('take')).toContain('LockedError');
+    await lock.release();
+    expect(await owner.tell('take')).toBe('taken');
+    await expect(nodeFiles.lock(directory)).rejects.toMatchObject({ holder: 'process 1 on box' });
+    await kill(owner.child);
+    await expect.poll(() => requireUnlocked(directory)).toBeUndefined();
+    await (await nodeFiles.lock(directory)).release();
+  });
+
+  test.runIf(process.platform === 'linux')('keeps others out under the rules of Windows', async () => {
+    const options = [
+      '--import',
+      fileURLToPath(new URL('../../../../scripts/test-setup/like-windows.mjs', import.meta.url)),
+    ];
+    const [owner, next] = await Promise.all([startOwner({ options }), startOwner({ options })]);
+    expect(await owner.tell('take')).toBe('taken');
+    for (const command of ['take', 'check'] as const)
+      expect(await next.tell(command)).toContain(`process ${owner.child.pid}`);
+    expect(await owner.tell('release')).toBe('released');
+    expect(await owner.tell('take')).toBe('taken');
+    await kill(owner.child);
+    expect(await next.tell('check')).toBe('free');
+    expect(await next.tell('take')).toBe('taken');
+  });
+
   test.runIf(process.platform === 'linux')('holds no lock as a zombie', async () => {
     // `sh` starts the owner, kills it and never waits for it, so that it stays a zombie.
     const script = fileURLToPath(new URL('./lock-owner.ts', import.meta.url));
@@ -150,9 +227,11 @@ describe('an owner in another process', () => {
     });
     try {
       for await (const line of createInterface({ input: parent.stdout })) if (line === 'taken') break;
-      const { pid } = JSON.parse(await readFile(await lockFile(), 'utf8')) as Holder;
+      const { pid } = JSON.parse(await readFile(await lockFile(), 'utf8')) as { pid: number };
       process.kill(pid, 'SIGKILL');
-      await expect.poll(() => readFile(`/proc/${pid}/stat`, 'utf8')).toMatch(/ Z /);
+      // The kernel closes its files when its last thread has ended.
+      await expect.poll(() => requireUnlocked(directory)).toBeUndefined();
+      expect(await readFile(`/proc/${pid}/stat`, 'utf8')).toMatch(/ Z /);
       await (await nodeFiles.lock(directory)).release();
     } finally {
       process.kill(-parent.pid!, 'SIGKILL');
@@ -161,29 +240,73 @@ describe('an owner in another process', () => {
   });
 });
 
-describe('an owner without /proc', () => {
-  test('keeps others out while it is suspended, but not once its id is reused', async () => {
-    const [owner, next] = await Promise.all([startOwner('without /proc'), startOwner('without /proc')]);
-    expect(await owner.tell('take')).toBe('taken');
-    expect(await owner.tell('take')).toContain(`process ${owner.child.pid}`);
-    owner.child.kill('SIGSTOP');
-    expect(await next.tell('take')).toContain(`process ${owner.child.pid}`);
-    await kill(owner.child);
-    await editHolder((holder) => ({ ...holder, pid: process.pid }));
-    // A node opens many logs at once, whose locks all name the same port.
-    await Promise.all(Array.from({ length: 20 }, () => requireUnlocked(directory)));
-    expect(await next.tell('take')).toBe('taken');
+describe('an owner of release 0.5.0', () => {
+  test('keeps others out, and its file stays', async () => {
+    await lockLikeOlderRelease();
+    const before = await readFile(await lockFile(), 'utf8');
+    await expect(nodeFiles.lock(directory)).rejects.toMatchObject({ holder: `process ${process.pid}` });
+    await expect(requireUnlocked(directory)).rejects.toThrow(LockedError);
+    expect(await readFile(await lockFile(), 'utf8')).toBe(before);
   });
 
-  test('never shares a directory with an owner that has /proc, or that names no port', async () => {
-    const owner = await startOwner('without /proc');
-    const lock = await nodeFiles.lock(directory);
-    expect(await owner.tell('take')).toContain(`process ${process.pid}`);
-    await lock.release();
-    expect(await owner.tell('take')).toBe('taken');
-    await expect(nodeFiles.lock(directory)).rejects.toThrow(LockedError);
-    await editHolder(({ boot, pid, started }) => ({ boot, pid, started }));
+  test('holds its directory under a mount with another device number, but not a copy', async () => {
+    const [first, copy] = [join(directory, 'first'), join(directory, 'copy')];
+    await fs.mkdir(first);
+    await lockLikeOlderRelease({ directory: '0:0' }, first);
+    await expect(nodeFiles.lock(first)).rejects.toThrow(LockedError);
+    await fs.cp(first, copy, { recursive: true });
+    await (await nodeFiles.lock(copy)).release();
+  });
+
+  test('without /proc, holds the lock while its id is in use, and the error names the file', async () => {
+    await lockLikeOlderRelease({ boot: '', started: '' });
     await expect(nodeFiles.lock(directory)).rejects.toThrow(`remove ${await lockFile()}`);
+  });
+
+  test.runIf(process.platform === 'linux').each([
+    ['a new process has its id', { started: '1' }],
+    ['the machine has restarted', { boot: '00000000-0000-4000-8000-000000000000' }],
+  ])('holds no lock once %s', async (_, changes) => {
+    await lockLikeOlderRelease(changes);
+    await (await nodeFiles.lock(directory)).release();
+  });
+});
+
+describe('a full disk', () => {
+  /** Mounts a small file system. @returns its path, and a function that fills it */
+  async function smallDisk({ skip }: TestContext): Promise<{ dir: string; fill: () => Promise<void> }> {
+    const dir = await mkdtemp(join(tmpdir(), 'commitlog-full-'));
+    onTestFinished(async () => {
+      spawnSync('umount', ['--lazy', dir]);
+      await rm(dir, { recursive: true });
+    });
+    skip(
+      spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=64k', 'tmpfs', dir]).status !== 0,
+      'this process may not mount',
+    );
+    return { dir, fill: () => expect(writeFile(join(dir, 'filler'), Buffer.alloc(2 ** 17))).rejects.toThrow('ENOSPC') };
+  }
+
+  test('is locked after a kill and after a release, with a file for older releases', async (context) => {
+    const { dir, fill } = await smallDisk(context);
+    const owner = await startOwner({ dir });
+    expect(await owner.tell('take')).toBe('taken');
+    await fill();
+    await expect(nodeFiles.lock(dir)).rejects.toThrow(LockedError);
+    await kill(owner.child);
+    await (await nodeFiles.lock(dir)).release();
+    const lock = await nodeFiles.lock(dir);
+    expect(await readdir(dir)).toEqual(['LOCK-3', 'filler']);
+    expect(JSON.parse(await readFile(await lockFile(dir), 'utf8'))).toMatchObject({ pid: process.pid });
+    await lock.release();
+  });
+
+  test('is named as the cause if there is no file to overwrite', async (context) => {
+    const { dir, fill } = await smallDisk(context);
+    await fill();
+    await expect(nodeFiles.lock(dir)).rejects.toMatchObject({ code: 'ENOSPC' });
+    await requireUnlocked(dir);
+    expect(await readdir(dir)).toEqual(['filler']);
   });
 });
 
@@ -199,7 +322,7 @@ describe('a process without descriptors', () => {
 
   test('keeps no lock that it failed to take, and can take it later', async () => {
     const owner = await startOwner();
-    // The one free descriptor is used by the lock file. None is left to look for other owners.
+    // The directory and the lock file take the free descriptors. None is left to look for others.
     expect(await owner.tell('starve')).toBe('starved');
     expect(await owner.tell('take')).toContain('EMFILE');
     await (await nodeFiles.lock(directory)).release();
@@ -215,35 +338,20 @@ test('can be released twice at the same time, and again later', async () => {
   expect(await readFile(await lockFile(), 'utf8')).toBe('released\n');
 });
 
-describe('an owner that has ended', () => {
-  test.runIf(process.platform === 'linux')('a new process with the same id does not hold the lock', async () => {
-    await nodeFiles.lock(directory);
-    await editHolder((holder) => ({ ...holder, started: `${Number(holder.started) - 1}` }));
-    await (await nodeFiles.lock(directory)).release();
-  });
-
-  test('a lock from before a reboot is void', async () => {
-    await nodeFiles.lock(directory);
-    await editHolder((holder) => ({ ...holder, boot: '00000000-0000-4000-8000-000000000000' }));
-    await (await nodeFiles.lock(directory)).release();
-  });
-
+describe('contenders', () => {
   test('of twenty contenders in a process, one gets the lock and the others are refused', async () => {
     for (let round = 0; round < 10; round++) {
       const { locks, refusals } = await settle(Array.from({ length: 20 }, () => nodeFiles.lock(directory)));
       expect(locks.length).toBe(1);
       expect(refusals.length).toBe(19);
-      // The winner's file must be complete: contenders with a common draft used to truncate it.
       await expect(nodeFiles.lock(directory)).rejects.toMatchObject({ holder: `process ${process.pid}` });
-      await editHolder((holder) => ({ ...holder, started: '1' }));
+      await locks[0]!.release();
     }
     expect((await readdir(directory)).length).toBe(1);
   });
 
   test('of several contending processes, one gets the lock and the others are refused', async () => {
     const owners = await Promise.all(Array.from({ length: 6 }, () => startOwner()));
-    await nodeFiles.lock(directory);
-    await editHolder((holder) => ({ ...holder, started: '1' }));
     const answers = await Promise.all(owners.map((owner) => owner.tell('take')));
     expect(answers.filter((answer) => answer === 'taken').length).toBe(1);
     expect(answers.filter((answer) => answer.startsWith('LockedError:')).length).toBe(5);
@@ -270,18 +378,24 @@ describe('an owner that has ended', () => {
   });
 });
 
-describe('a damaged lock file', () => {
-  test.each(['', '\0\0\0\0', '{"boot":', 'null', '{"boot":1,"pid":2,"started":"3"}', 'release'])(
-    'with %j: refuses the lock, names the file and changes nothing',
-    async (content) => {
-      const path = join(directory, 'LOCK-3');
-      await writeFile(path, content);
-      await expect(nodeFiles.lock(directory)).rejects.toThrow(`${path} is damaged`);
-      expect(await readFile(path, 'utf8')).toBe(content);
-      await rm(path);
-      await (await nodeFiles.lock(directory)).release();
-    },
-  );
+test.each(['', '\0\0\0\0', '{"boot":', 'null', '{"boot":1,"pid":2,"started":"3"}'])(
+  'replaces a lock file with the damaged content %j',
+  async (content) => {
+    await writeFile(join(directory, 'LOCK-3'), content);
+    await (await nodeFiles.lock(directory)).release();
+    expect(await readdir(directory)).toEqual(['LOCK-4']);
+  },
+);
+
+test.runIf(process.geteuid?.() === 0)('replaces the private lock file that root has left', async () => {
+  await (await nodeFiles.lock(directory)).release();
+  await fs.chown(directory, 65534, 65534);
+  process.seteuid!(65534);
+  try {
+    await (await nodeFiles.lock(directory)).release();
+  } finally {
+    process.seteuid!(0);
+  }
 });
 
 test('removes drafts of killed processes, and no other files', async () => {
