@@ -112,11 +112,18 @@ export async function writeNew(
 }
 
 /**
- * Creates a directory and its parents, unless they exist. @throws CommandError `unwritable-file`
+ * Creates a directory and its parents, unless they exist.
+ *
+ * @param permissions default: 0o700
+ * @throws CommandError `unwritable-file`
  */
-export async function makeDirectory(path: string, { files }: { readonly files: Files }): Promise<void> {
+export async function makeDirectory(
+  path: string,
+  { files }: { readonly files: Files },
+  permissions?: number,
+): Promise<void> {
   try {
-    await files.makeDirectory(path);
+    await files.makeDirectory(path, undefined, permissions);
   } catch (error) {
     throw unwritable(error, path);
   }

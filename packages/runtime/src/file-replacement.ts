@@ -7,11 +7,11 @@ export interface FileReplacement {
   /** The whole content. Text is written as UTF-8. */
   readonly text: string | Uint8Array;
   /**
-   * Permission bits if there is no such file yet, for example 0o600. A replaced file keeps its
-   * owner, group and permissions, except that access for all users is removed if these bits grant
+   * Permission bits if there is no such file yet. Default: 0o600. A replaced file keeps its owner,
+   * group and permissions, except that access for all users is removed if bits are given that grant
    * none.
    */
-  readonly permissions: number;
+  readonly permissions?: number | undefined;
 }
 
 /** New content that is durable, but does not have its name yet. */
@@ -93,8 +93,8 @@ async function keepAccess(
   present: FileAccess,
   { path, permissions }: Pick<FileReplacement, 'path' | 'permissions'>,
 ): Promise<void> {
-  const isForAllUsers = (permissions & 0o007) !== 0;
-  const kept = isForAllUsers ? present.permissions : present.permissions & 0o770;
+  const isSecret = permissions !== undefined && (permissions & 0o007) === 0;
+  const kept = isSecret ? present.permissions & 0o770 : present.permissions;
   try {
     await file.setAccess?.({ ...present, permissions: kept });
   } catch (error) {

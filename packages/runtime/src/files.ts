@@ -12,8 +12,7 @@ export interface Files {
    * Opens one file. The caller must close it.
    *
    * @param permissions nine POSIX permission bits of a created file, reduced by the process's
-   *   umask. Default: 0o666. Use 0o600 for secrets, so that only the owner can read the file from
-   *   the start
+   *   umask. Default: 0o600, so that only the owner can read it
    */
   open(path: string, mode: OpenMode, permissions?: number): Promise<OpenFile>;
 
@@ -41,8 +40,9 @@ export interface Files {
    *
    * @param durable a directory above it whose name is known to be durable. Then only the names
    *   below it are synced, and not those of the whole path
+   * @param permissions of the created directories, reduced by the umask. Default: 0o700
    */
-  makeDirectory(directory: string, durable?: string): Promise<void>;
+  makeDirectory(directory: string, durable?: string, permissions?: number): Promise<void>;
 
   /**
    * Renames a file within a file system, atomically, and replaces an existing file with the new

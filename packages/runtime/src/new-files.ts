@@ -170,7 +170,7 @@ class NewFile {
     let isClosed = false;
     return {
       size: async () => (await this.#onDisk?.size()) ?? this.#length,
-      permissions: async () => (await this.#onDisk?.permissions()) ?? this.#permissions ?? 0o666,
+      permissions: async () => (await this.#onDisk?.permissions()) ?? this.#permissions ?? 0o600,
       read: async (into, position) => this.#onDisk?.read(into, position) ?? this.#read(into, position),
       write: (buffers, position) => {
         if (this.#onDisk === undefined) this.#write(buffers, position);

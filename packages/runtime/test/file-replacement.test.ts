@@ -27,6 +27,7 @@ test.each([
   { before: 0o440, permissions: 0o600, after: 0o440 },
   { before: 0o664, permissions: 0o600, after: 0o660 },
   { before: 0o664, permissions: 0o644, after: 0o664 },
+  { before: 0o644, permissions: undefined, after: 0o644 },
 ])('keeps permissions: %o', async ({ before, permissions, after }) => {
   await writeFile(path, 'old');
   await chmod(path, before);

@@ -76,7 +76,7 @@ export async function writeList(
   { files }: Pick<BackupComponents, 'files'>,
 ): Promise<void> {
   const text = `${JSON.stringify(storedContents(contents), undefined, 2)}\n`;
-  await replaceFile(files, { path, text, permissions: 0o666 }).catch((error: unknown) => {
+  await replaceFile(files, { path, text }).catch((error: unknown) => {
     throw unwritable(error, path);
   });
 }

@@ -157,7 +157,8 @@ async function issueAll(orders: readonly Order[], options: CertOptions, invocati
   const out = pathOf(options.out);
   const placed = orders.map((order) => ({ ...order, paths: pathsOf(order.name, options, invocation) }));
   requireApart(placed);
-  await makeDirectory(out, world);
+  // Certificates are public, and each key has its own mode.
+  await makeDirectory(out, world, 0o755);
   // Existing certificates may be in use, so they are never replaced. Checked before any is issued.
   for (const { paths } of placed) for (const path of Object.values(paths)) await requireAbsent(path, world);
   const { saveIssued } = await auth();

@@ -82,7 +82,8 @@ export async function createAuthority(
     );
   }
   try {
-    await files.makeDirectory(join(dir, names.issued));
+    // Other users may read the certificate and the revocation list. The key has its own mode.
+    await files.makeDirectory(join(dir, names.issued), undefined, 0o755);
   } catch (error) {
     throw fileError(error, 'make', dir);
   }

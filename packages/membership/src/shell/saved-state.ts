@@ -45,7 +45,7 @@ export class FileStore implements Store {
 
   async save(state: SavedState): Promise<void> {
     const text = `${JSON.stringify({ version, ...state })}\n`;
-    await replaceFile(this.#files, { path: this.#path, text, permissions: 0o666 });
+    await replaceFile(this.#files, { path: this.#path, text });
   }
 
   async #read(): Promise<Uint8Array | undefined> {

@@ -49,7 +49,7 @@ export class SideFile {
     const header = Buffer.alloc(headerBytes);
     header.writeUInt32LE(version, 4);
     header.writeUInt32LE(crc32(content, crc32(header.subarray(4))), 0);
-    await replaceFile(this.#files, { path: this.path, text: Buffer.concat([header, content]), permissions: 0o666 });
+    await replaceFile(this.#files, { path: this.path, text: Buffer.concat([header, content]) });
   }
 }
 

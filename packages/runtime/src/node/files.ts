@@ -28,7 +28,7 @@ function poolThreads(): number {
 
 /** The file system of this machine. */
 export const nodeFiles: Files = {
-  open: async (path, mode, permissions = 0o666) =>
+  open: async (path, mode, permissions = 0o600) =>
     new NodeFile(path, mode, await openDescriptor(path, flags[mode], permissions)),
   absolute: (path) => resolve(path),
   followLinks,
@@ -237,10 +237,10 @@ function gathered(buffers: readonly Uint8Array[]): readonly Uint8Array[] {
  * mount point, or at a directory without read permission, in which this process has created
  * nothing.
  */
-async function makeDirectory(directory: string, durable?: string): Promise<void> {
+async function makeDirectory(directory: string, durable?: string, permissions = 0o700): Promise<void> {
   const wanted = resolve(directory);
   const end = durable === undefined ? undefined : resolve(durable);
-  await makeMissing(wanted);
+  await makeMissing(wanted, permissions);
   const { dev: device } = await stat(wanted);
   for (let made = wanted; made !== end && made !== dirname(made); made = dirname(made)) {
     if ((await stat(dirname(made))).dev !== device) return;
@@ -257,14 +257,14 @@ async function makeDirectory(directory: string, durable?: string): Promise<void>
  * Node's own recursive `mkdir` reports ENOENT on a read-only file system, and never returns below
  * /proc.
  */
-async function makeMissing(directory: string): Promise<void> {
+async function makeMissing(directory: string, permissions: number): Promise<void> {
   try {
-    await mkdir(directory);
+    await mkdir(directory, permissions);
   } catch (error) {
     if (hasErrorCode(error, 'EEXIST') && (await stat(directory)).isDirectory()) return;
     if (!hasErrorCode(error, 'ENOENT') || dirname(directory) === directory) throw error;
-    await makeMissing(dirname(directory));
-    await mkdir(directory).catch((again: unknown) => {
+    await makeMissing(dirname(directory), permissions);
+    await mkdir(directory, permissions).catch((again: unknown) => {
       // Another process may have created it in the meantime.
       if (!hasErrorCode(again, 'EEXIST')) throw again;
     });

@@ -26,7 +26,7 @@ export class SimulatedFiles implements Files {
     this.#limits = limits;
   }
 
-  async open(path: string, mode: OpenMode, permissions = 0o666): Promise<OpenFile> {
+  async open(path: string, mode: OpenMode, permissions = 0o600): Promise<OpenFile> {
     const wanted = this.#pass('open', path);
     if (mode !== 'read') this.#refuseIfReadOnly('open', wanted);
     const inode =

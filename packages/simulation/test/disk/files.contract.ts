@@ -59,7 +59,7 @@ export function describeFiles(implementation: string, openTestDirectory: () => P
       await secret.close();
       await put('usual', '');
       const usual = await files.open(at('usual'), 'read', 0o400);
-      expect((await usual.permissions()) & 0o700).toBe(0o600);
+      expect(await usual.permissions()).toBe(0o600);
       await usual.close();
     });
 
