@@ -39,7 +39,7 @@ const documented = [...process.env.COMMANDS!.matchAll(/^docker run --rm commitlo
 if (documented.length === 0) throw new Error('the docs have no command that runs the image');
 for (const [, command] of documented) await run(command!.split(' '));
 
-const flags = ['agent', '--insecure', '--node-id', 'n1', '--bootstrap'];
+const flags = ['agent', '--insecure', '--node-id', 'n1', '--bootstrap', '--bootstrap-wait', '0s'];
 const node = await Container.start(image, place, { volumes, command: flags });
 for (;;) {
   const isHealthy = await run(healthCommand, []).then(

@@ -12,7 +12,7 @@ export async function checkSystemd(): Promise<{ readonly exposure: number }> {
   // The first node of a cluster, on this machine.
   const configuration = blockOf('## Configuration', 'yaml')
     .replaceAll('10.0.0.1', '127.0.0.1')
-    .replace(/^join: .*$/m, 'bootstrap: true');
+    .replace(/^join: .*$/m, 'bootstrap: true\nbootstrap-wait: 0 s');
   const out = await runIsolated('systemd.sh', {
     COMMANDS: blockOf('## systemd', 'sh'),
     CONFIGURATION: configuration,

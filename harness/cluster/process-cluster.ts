@@ -217,7 +217,9 @@ export class ProcessCluster {
   run(node: NodeProcess, [command, ...args]: readonly string[]): void {
     this.stopped.throwIfAborted();
     const log = openSync(this.logPath(node), 'a');
-    const env = { ...process.env, ...this.#settings.environment, FAULT_PATH: this.faultPath(node) };
+    // Older releases ignore the variable, but would refuse the flag.
+    const atOnce = { COMMITLOG_BOOTSTRAP_WAIT: '0 s' };
+    const env = { ...process.env, ...atOnce, ...this.#settings.environment, FAULT_PATH: this.faultPath(node) };
     const child = spawn(command!, args, { cwd: packageDirectory, env, stdio: ['ignore', log, log] });
     node.process = child;
     child.once('exit', () => {

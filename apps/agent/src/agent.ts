@@ -230,11 +230,13 @@ export class Agent {
     this.#closing.add('the server', () => servers.inside?.stop());
     const { join, bootstrap, 'cluster-name': clusterName } = configuration;
     const finalizesManually = configuration['upgrade.finalize'] === 'manual';
+    // No former peer can know a port that the system has just chosen.
+    const bootstrapWaitMs = configuration.listen.port === 0 ? 0 : configuration['bootstrap-wait'];
     await joinIfNew(
-      { nodeId, clusterName, bootstrap, join: join.map(addressText), finalizesManually },
+      { nodeId, clusterName, bootstrap, bootstrapWaitMs, join: join.map(addressText), finalizesManually },
       {
         ...{ ...this.#with, directory, credentials: peers.ofAnyNode, signal: this.#abort.signal },
-        serve: (introduction) => servers.startInside(introduction),
+        serve: (newcomer) => servers.startInside(newcomer),
         address: () => this.address,
       },
     );

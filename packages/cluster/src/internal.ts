@@ -28,7 +28,7 @@ export { nextOdd, oddUpTo } from './members/voter-count.js';
 export { countInZone } from './members/zones.js';
 export { ClusterView } from './node/cluster-view.js';
 export { Departure } from './node/departure.js';
-export { joinIfNew } from './node/joining.js';
+export { joinIfNew, type NewcomerHandlers } from './node/joining.js';
 export { membershipService } from './node/membership-service.js';
 export { type NodeJournal, openNodeJournal, readNodeJournal } from './node/node-journal.js';
 export { type NodeComponents, type NodeParts, type NodeSettings, openParts, otherNodesOf } from './node/node-parts.js';
@@ -40,6 +40,7 @@ export { GossipExchanges, type GossipExchangesComponents } from './peers/gossip-
 export { KeyringFile } from './peers/keyring-file.js';
 export type { PeerCredentials } from './peers/peer-credentials.js';
 export { type Follower, isReplaced, PendingAnswers } from './peers/pending-answers.js';
+export { handshakeIn } from './peers/raft-stream.js';
 export { AcceptedMark } from './quarantine/accepted-mark.js';
 export {
   type DecidedFinding,

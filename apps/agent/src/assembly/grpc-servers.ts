@@ -11,8 +11,16 @@ import {
   type ServiceDefinition,
   tracing,
 } from '@commitlog/api';
-import { coordinatorV1, inspectionV1, membershipV1, raftV1, requestsV1, systemV1 } from '@commitlog/api/peer';
-import { addressText } from '@commitlog/cluster/internal';
+import {
+  coordinatorV1,
+  type Frames,
+  inspectionV1,
+  membershipV1,
+  raftV1,
+  requestsV1,
+  systemV1,
+} from '@commitlog/api/peer';
+import { addressText, handshakeIn, type NewcomerHandlers } from '@commitlog/cluster/internal';
 import type { Logger } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
 import {
@@ -27,7 +35,6 @@ import type { NodeSecurity } from '../security/node-security.js';
 import type { ClusterNode } from './cluster-node.js';
 
 type Settings = Configuration & { readonly descriptorsMax: number };
-type MembershipDefinition = typeof membershipV1.MembershipServiceDefinition;
 
 export interface GrpcServersComponents extends Pick<NodeSecurity, 'serverCredentials' | 'security'> {
   /** `undefined` until the node is open. */
@@ -49,8 +56,8 @@ export class GrpcServers {
     this.#with = components;
   }
 
-  /** @param introduction answers `Identify` until the node is open */
-  async startInside(introduction?: Handlers<MembershipDefinition>['identify']): Promise<void> {
+  /** @param newcomer for a node with a new directory */
+  async startInside(newcomer?: NewcomerHandlers): Promise<void> {
     const { listen, 'external.listen': outside, descriptorsMax } = this.#settings;
     const { node: opened } = this.#with;
     const limits = outside === undefined ? connectionLimitsOf(descriptorsMax) : sharedLimitsOf(descriptorsMax).inside;
@@ -68,8 +75,14 @@ export class GrpcServers {
     serve(adminV1.AdminServiceDefinition, (node) => node.adminService);
     serve(replicasV1.ReplicasServiceDefinition, (node) => node.replicasService);
     serve(inspectionV1.InspectionServiceDefinition, (node) => node.inspectionService);
-    serve(raftV1.RaftServiceDefinition, (node) => node.raftService);
-    server.serveFrames((frames, principal) => opened()?.raftFrames(frames, principal) ?? Promise.reject(notOpen()));
+    const raft = openedLater(raftV1.RaftServiceDefinition, () => opened()?.raftService);
+    server.serve(raftV1.RaftServiceDefinition, {
+      ...raft,
+      control: (requests, ...call) => (opened() ? raft.control(requests, ...call) : refuseStream(requests, newcomer)),
+    });
+    server.serveFrames(
+      (frames, principal) => opened()?.raftFrames(frames, principal) ?? refuseFrames(frames, newcomer),
+    );
     serve(systemV1.SystemServiceDefinition, (node) => node.systemService);
     serve(requestsV1.RequestServiceDefinition, (node) => node.requestService);
     serve(coordinatorV1.CoordinatorServiceDefinition, (node) => node.coordinatorService);
@@ -77,7 +90,7 @@ export class GrpcServers {
     server.serve(membershipV1.MembershipServiceDefinition, {
       ...membership,
       identify: (request, context) =>
-        (opened() === undefined && introduction ? introduction : membership.identify)(request, context),
+        (opened() === undefined && newcomer ? newcomer.identify : membership.identify)(request, context),
     });
     await server.start();
     this.inside = server;
@@ -128,4 +141,24 @@ export class GrpcServers {
     server.setServing(false);
     return server;
   }
+}
+
+/** A node that is not open reads only the handshake of a Raft connection. */
+function refuseFrames(frames: Frames, newcomer: NewcomerHandlers | undefined): Promise<never> {
+  return frames.receive((frame) => {
+    newcomer?.hear(handshakeIn(frame));
+    throw notOpen();
+  });
+}
+
+/** The same for the gRPC streams of a cluster that does not use frames yet. */
+async function refuseStream(
+  requests: AsyncIterable<raftV1.ControlRequest>,
+  newcomer: NewcomerHandlers | undefined,
+): Promise<never> {
+  for await (const { content } of requests) {
+    if (content?.$case === 'handshake') newcomer?.hear(content.value);
+    break;
+  }
+  throw notOpen();
 }

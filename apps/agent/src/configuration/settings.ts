@@ -58,6 +58,7 @@ interface Settings {
   readonly 'kafka.allow-tls12': Defaulted<boolean>;
   readonly 'connections.per-address': Setting<number>;
   readonly bootstrap: Defaulted<boolean>;
+  readonly 'bootstrap-wait': Defaulted<number>;
   readonly join: Defaulted<readonly Address[]>;
   readonly insecure: Defaulted<boolean>;
   readonly 'insecure-remote': Defaulted<boolean>;
@@ -203,6 +204,11 @@ export const settings: Settings = {
     kind: boolean,
     what: 'create a new cluster on the first start; together with join: only if no other node belongs to one',
     default: 'false',
+  },
+  'bootstrap-wait': {
+    kind: duration(0, day),
+    what: 'time for which a new node with only bootstrap listens for former peers before it creates a cluster',
+    default: '3 s',
   },
   join: {
     kind: addresses,

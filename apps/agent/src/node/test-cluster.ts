@@ -87,7 +87,8 @@ export async function createTestCluster({
       if (kafkaPort !== undefined) kafkaPorts.set(node, kafkaPort);
     }
     const [first] = ports.keys();
-    const how = node === first ? { bootstrap: true } : { join: [`127.0.0.1:${ports.get(first!)}`] };
+    const how =
+      node === first ? { bootstrap: true, 'bootstrap-wait': '0 s' } : { join: [`127.0.0.1:${ports.get(first!)}`] };
     problems.delete(node);
     const agent = createAgent(
       {

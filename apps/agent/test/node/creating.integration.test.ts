@@ -34,9 +34,10 @@ afterEach(async () => {
 });
 
 /** Starts a node, and does not wait until it serves. */
-function start(node: Node): Promise<void> {
+function start(node: Node, own: AgentSettings = {}): Promise<void> {
   const settings = {
     ...shared,
+    ...own,
     'node-id': node,
     'data-dir': join(directory, node),
     listen: `127.0.0.1:${ports[nodes.indexOf(node)]}`,
@@ -72,4 +73,24 @@ it('nodes with the same settings create one cluster, and a wiped node joins it a
   await vi.waitFor(() => expect(warnings).toContainEqual(expect.stringMatching(why)), patience);
   await Promise.all([again, start('n2'), start('n3')]);
   expect(nodes.map(clusterOf)).toEqual([cluster, cluster, cluster]);
+});
+
+it('a wiped node with only bootstrap hears its former peers, and joins once it is told to', async () => {
+  await Promise.all(nodes.map((node) => start(node)));
+  const cluster = clusterOf('n1');
+  const votersOf = (node: Node) => running.get(node)!.node.log.member.status.configuration.configuration.voters.length;
+  await vi.waitFor(() => expect(nodes.map(votersOf)).toEqual([3, 3, 3]), patience);
+  await stop('n1');
+  await rm(join(directory, 'n1'), { recursive: true });
+
+  const outcome = start('n1', { join: [], 'bootstrap-wait': '1 h' }).then(
+    () => 'serves',
+    () => 'stopped',
+  );
+  const refusal = expect.stringMatching(/^n1: will not create a second cluster: .* node "n[23]" expects/);
+  await Promise.race([outcome, vi.waitFor(() => expect(warnings).toContainEqual(refusal), patience)]);
+  await stop('n1');
+  expect(await outcome).toBe('stopped');
+  await start('n1');
+  expect(clusterOf('n1')).toBe(cluster);
 });

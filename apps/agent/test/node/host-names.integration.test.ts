@@ -28,6 +28,7 @@ beforeAll(async () => {
     'gossip.keyring': path('keyring'),
     'admin-addr': '127.0.0.1:0',
     bootstrap: true,
+    'bootstrap-wait': '0 s',
   };
 });
 afterAll(() => rm(dir, { recursive: true }));
@@ -59,6 +60,7 @@ it('listens on all addresses without TLS if insecure-remote allows it', async ()
   const [port] = await freePorts(1);
   const settings = {
     ...{ 'node-id': 'n1', 'data-dir': join(dir, 'remote'), 'admin-addr': '127.0.0.1:0', bootstrap: true },
+    'bootstrap-wait': '0 s',
     ...{ insecure: true, 'insecure-remote': true, listen: `0.0.0.0:${port}`, advertise: `localhost:${port}` },
   };
   const agent = createAgent(settings, { logger: silent });

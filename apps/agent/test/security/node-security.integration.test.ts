@@ -4,13 +4,13 @@ import { appendFile, copyFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
-import { ApiServer } from '@commitlog/api';
-import { membershipV1 } from '@commitlog/api/peer';
+import { ApiChannel, ApiServer, ChannelCredentials } from '@commitlog/api';
+import { membershipV1, raftV1 } from '@commitlog/api/peer';
 import { type Authority, createAuthority, openAuthority, saveIssued } from '@commitlog/auth';
 import { identify } from '@commitlog/cluster/test/internals.js';
 import { handshakeOf } from '@commitlog/cluster/test/peers/nodes.js';
 import type { StreamStore } from '@commitlog/http';
-import { nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
+import { freePorts, nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { resolveConfiguration } from '../../src/configuration/configuration.js';
 import type { Configuration } from '../../src/configuration/settings.js';
@@ -306,4 +306,40 @@ it('a node warns of its expiring certificates, CA and revocation list', async ()
   for (const kind of ['certificate-expiry', 'authority-expiry', 'revocations-expiry', 'http-expiry']) {
     expect(logger.warn).toHaveBeenCalledWith({ kind }, agent.node.alarms.find((each) => each.kind === kind)?.message);
   }
+});
+
+it('only a node of its own CA keeps a new node from creating a cluster', async () => {
+  await certify('n1');
+  const target = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const places = { 'data-dir': join(dir, 'data'), listen: target, 'admin-addr': '127.0.0.1:0' };
+  const [info, error] = [vi.fn<typeof logger.warn>(), vi.fn<typeof logger.warn>()];
+  const configuration = configurationOf('n1', { ...places, bootstrap: true, 'bootstrap-wait': '1 h' });
+  const agent = agentOf(configuration, { logger: { ...logger, info, error } });
+  closing.push(() => agent.stop());
+  // It fails when the test stops the node.
+  agent.start().catch(() => {});
+  await expect.poll(() => info.mock.calls.flat()).toContainEqual(expect.stringContaining('listening for former peers'));
+
+  /** Opens a Raft stream with the certificate in `NAME.crt`. @returns the code of its error */
+  const greet = async (name: string): Promise<unknown> => {
+    const [ca, key, cert] = await Promise.all(
+      ['ca/ca.crt', `${name}.key`, `${name}.crt`].map((file) => readFile(join(dir, file))),
+    );
+    const channel = new ApiChannel({ target }, { credentials: ChannelCredentials.createSsl(ca, key, cert) });
+    closing.push(async () => channel.close());
+    const stream = channel.client(raftV1.RaftServiceDefinition).control();
+    const handshake = handshakeOf(name);
+    // The reader gets the error.
+    stream.write({ content: { $case: 'handshake', value: handshake } }).catch(() => {});
+    return await Array.fromAsync(stream).catch((failure: { code: string }) => failure.code);
+  };
+  const client = { certificate: join(dir, 'root.crt'), key: join(dir, 'root.key') };
+  await saveIssued(await authority.issue({ kind: 'client', subject: 'root' }), client, world);
+  await certify('stranger', await otherAuthority());
+  await certify('n2');
+  expect(await greet('root')).toBe('PERMISSION_DENIED');
+  expect(await greet('stranger')).toBe('UNAVAILABLE');
+  await greet('n2');
+  // The error names the first peer that has counted.
+  await expect.poll(() => error.mock.calls.flat()).toContainEqual(expect.stringContaining('node "n2" expects'));
 });

@@ -55,6 +55,7 @@ async function dev(options: DevOptions, { world, pathOf, print }: Invocation): P
     listen: `127.0.0.1:${port}`,
     'admin-addr': '127.0.0.1:0',
     bootstrap: true,
+    'bootstrap-wait': '0 s',
     insecure: true,
     'target-voters': 1,
     'gossip.profile': 'local',

@@ -133,7 +133,7 @@ export class LocalCluster {
         'data-dir': this.layout.data(nodeId, start),
         listen: addresses[at]!,
         'admin-addr': adminAddresses[at]!,
-        ...(at === 0 ? { bootstrap: true } : { join: addresses[0]! }),
+        ...(at === 0 ? { bootstrap: true, 'bootstrap-wait': '0 s' } : { join: addresses[0]! }),
       });
       const [address, adminAddress] = [addresses[at]!, adminAddresses[at]!];
       this.#nodes.push({ nodeId, address, adminAddress, process: this.#spawn(nodeId) });

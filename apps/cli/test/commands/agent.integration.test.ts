@@ -21,7 +21,7 @@ it('runs a node in a directory below -C until it is asked to stop', async () => 
   const { dir } = await scratch();
   const [port] = await freePorts(1);
   const address = `127.0.0.1:${port}`;
-  const settings = `--insecure --node-id n1 --data-dir data --bootstrap --target-voters 1 --listen ${address} --admin-addr 127.0.0.1:0`;
+  const settings = `--insecure --node-id n1 --data-dir data --bootstrap --bootstrap-wait 0s --target-voters 1 --listen ${address} --admin-addr 127.0.0.1:0`;
   const child = spawn(process.execPath, [program, '-C', dir, 'agent', ...settings.split(' ')], {
     cwd: packageDirectory,
     stdio: ['ignore', 'ignore', 'pipe'],

@@ -110,6 +110,7 @@ describe('the data directory of an agent', () => {
       'admin-addr': '127.0.0.1:0',
       insecure: true,
       bootstrap: true,
+      'bootstrap-wait': '0 s',
     });
     await agent.start();
     await use(agent.address);

@@ -69,12 +69,13 @@ export class Roster {
   }
 
   /**
-   * Address for clients and nodes, as the node itself publishes it. Until gossip has seen the node,
-   * this is the last known address, or `undefined`.
+   * Address for clients and nodes, as the node itself publishes it. If gossip does not know the
+   * node, this is the last known address, or `undefined`.
    */
   addressOf(node: string): string | undefined {
     const member = this.#with.gossipOf(node);
-    if (member === undefined) return this.#with.savedAddressOf?.(node);
+    // Gossip forgets a failed node after a day. It may still return, and must then hear its peers.
+    if (member === undefined) return this.#addresses.get(node) ?? this.#with.savedAddressOf?.(node);
     const told = member.tags[tagNames.address];
     // Raft asks for each packet, and the check of an address takes longer than the rest.
     const known = this.#addresses.get(node);

@@ -13,6 +13,8 @@ export interface SettleInit extends Newcomer {
 export interface SettleComponents {
   /** Asks the node at an address who it is. Rejects with the reason if there is no valid answer. */
   readonly identify: (target: string, self: peerV1.Handshake) => Promise<Introduction>;
+  /** Resolves unless a cluster still counts this node's address as that of a member. */
+  readonly waitForFormerPeers: () => Promise<void>;
   readonly random: Random;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -83,10 +85,16 @@ function newCluster({ random }: SettleComponents): NewMembership {
   return { clusterId: newId(random), protocol: peerProtocol.max, state: 'founding' };
 }
 
-/** Refuses to create a second cluster if another node answers at this node's own address. */
+/**
+ * Creates no second cluster if another node answers at this node's own address, or expects it
+ * there.
+ */
 async function createdAtOnce(init: SettleInit, components: SettleComponents): Promise<NewMembership> {
   const [{ target, introduction }] = (await askAll([init.advertised], init, components)) as [Answer];
-  if (introduction === undefined || !isMember(introduction)) return newCluster(components);
+  if (introduction === undefined || !isMember(introduction)) {
+    await components.waitForFormerPeers();
+    return newCluster(components);
+  }
   const message = `there is a cluster already: node "${introduction.handshake.nodeId}" answers at ${target}. Join it (--join ${target}) instead of --bootstrap`;
   throw new AgentError('bootstrap-refused', message);
 }

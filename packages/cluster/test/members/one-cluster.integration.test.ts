@@ -56,7 +56,14 @@ async function run(seed: string): Promise<Outcome> {
         return answer as Introduction;
       };
       try {
-        return await settleIdentity(directory, init, { identify, random, clock, logger: silent, signal: abort.signal });
+        return await settleIdentity(directory, init, {
+          identify,
+          waitForFormerPeers: async () => {},
+          random,
+          clock,
+          logger: silent,
+          signal: abort.signal,
+        });
       } catch (error) {
         if (!abort.signal.aborted) throw error;
         running.delete(advertised);

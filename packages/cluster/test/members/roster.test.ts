@@ -34,6 +34,17 @@ it.each([
   expect(isMissing(status === undefined ? undefined : ({ status } as never), isHeard)).toBe(expected);
 });
 
+it('keeps the address of a node that gossip has forgotten', () => {
+  let member: object | undefined = { name: 'b', status: 'failed', tags: { rpc: 'host:1' } };
+  const roster = new Roster({ self: memberId('a', 'disk') }, {
+    gossipOf: () => member,
+    clock: new SimulatedClock(),
+  } as never);
+  expect(roster.addressOf('b')).toBe('host:1');
+  member = undefined;
+  expect(roster.addressOf('b')).toBe('host:1');
+});
+
 it('knows since when a member is down that failed before this node started', async () => {
   const clock = new SimulatedClock();
   const [a, b, c] = ['a', 'b', 'c'].map((node) => memberId(node, 'disk'));

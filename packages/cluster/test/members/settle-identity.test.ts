@@ -36,7 +36,14 @@ async function settled(
     there[target] === undefined
       ? Promise.reject(new Error('the certificate is of another cluster'))
       : Promise.resolve(there[target]);
-  const components = { identify, random: new SeededRandom('settle'), clock, logger, signal: abort.signal };
+  const components = {
+    identify,
+    waitForFormerPeers: async () => {},
+    random: new SeededRandom('settle'),
+    clock,
+    logger,
+    signal: abort.signal,
+  };
   const whole = { ...fresh, ...init };
   try {
     return knownIdentity(directory, whole) ?? (await settleIdentity(directory, whole, components));
