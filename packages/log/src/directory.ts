@@ -1,4 +1,4 @@
-import { type Files, hasErrorCode, type OpenFile } from '@commitlog/runtime';
+import { type FileAccess, type Files, hasErrorCode, type OpenFile } from '@commitlog/runtime';
 import { fileError, LogError } from './errors.js';
 import { Fence } from './fence.js';
 import { draftOf, pathIn } from './layout.js';
@@ -15,6 +15,7 @@ export class LogDirectory {
   readonly path: string;
   readonly files: Files;
   readonly fence: Fence;
+  #owner: FileAccess | undefined;
 
   /** @param fence not needed for reading */
   constructor(path: string, files: Files, fence: Fence = new Fence(() => {})) {
@@ -29,9 +30,21 @@ export class LogDirectory {
 
   async open(name: string, mode: 'read' | 'write' | 'create'): Promise<OpenFile> {
     const path = this.pathOf(name);
-    return await this.files.open(path, mode).catch((error: unknown) => {
+    const file = await this.files.open(path, mode).catch((error: unknown) => {
       throw fileError(error, mode === 'create' ? `create ${name}` : `open ${name}`, path);
     });
+    // Only root may give a file away. Any other user keeps it.
+    if (mode === 'create' && this.#owner !== undefined) await file.setAccess?.(this.#owner).catch(() => {});
+    return file;
+  }
+
+  /**
+   * Gives new files to the owner of this one. They are private, so a log that root has opened, for
+   * example to restore from it, would otherwise be unreadable for its node.
+   */
+  async keepOwnerOf(file: OpenFile): Promise<void> {
+    const access = await file.access?.();
+    this.#owner = access && { ...access, permissions: 0o600 };
   }
 
   /** Creates an empty file, in place of one that an unfinished attempt has left. */

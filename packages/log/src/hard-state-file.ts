@@ -50,6 +50,10 @@ export class HardStateFile {
   static async open(directory: LogDirectory, fence: Fence): Promise<HardStateFile> {
     const { newest, stale } = await HardStateFile.read(directory);
     const file = await directory.open(names.hardState, 'write');
+    await directory.keepOwnerOf(file).catch(async (error: unknown) => {
+      await file.close();
+      throw error;
+    });
     return new HardStateFile(directory, fence, file, newest, stale);
   }
 
