@@ -92,7 +92,6 @@ export class GroupConsumer<T> implements Consumer<T> {
   #closing: Promise<void> | undefined;
   #isClosed = false;
   #wasResumedLate = false;
-  #hasWarnedOfName = false;
 
   /** @param onClosed called once the consumer has ended */
   constructor(settings: CheckedSettings<T>, components: GroupComponents, onClosed: () => void = () => {}) {
@@ -405,20 +404,13 @@ export class GroupConsumer<T> implements Consumer<T> {
 
   #setPaused(log: string | undefined, isPaused: boolean): void {
     if (log !== undefined && !canRead(log, this.#settings)) {
-      this.#warnOfName(isPaused ? 'pause' : 'resume', log);
-      return;
+      throw invalid(
+        `log: expected the name of one log that matches ${this.#settings.logs.join(', ')}, got ${inspect(log)}`,
+      );
     }
     this.#pauses.set(log, isPaused);
     for (const worker of this.#workers.all) worker.isPaused = this.#pauses.has(worker.assigned.log);
     this.#iteration?.touch();
-  }
-
-  /** Earlier releases ignore such a call. Reports it once, because `on.error` may repeat it. */
-  #warnOfName(call: string, log: string): void {
-    if (this.#hasWarnedOfName) return;
-    this.#hasWarnedOfName = true;
-    const expected = `the name of one log that matches ${this.#settings.logs.join(', ')}`;
-    this.#events.warn(invalid(`${call}() had no effect: expected ${expected}, got ${inspect(log)}`));
   }
 
   readonly #fail = (error: CommitlogError): void => {

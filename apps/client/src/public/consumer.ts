@@ -310,8 +310,9 @@ export interface Consumer<T> extends AsyncIterable<ConsumedRecord<T>> {
 
   /**
    * Starts no more handlers, for one log or for all. The consumer keeps its logs. The pause also
-   * holds for a log that it gets later. A name that `logs` does not match has no effect, here and
-   * in `resume`: `on.error` or a process warning reports the first one.
+   * holds for a log that it gets later.
+   *
+   * @throws CommitlogError `INVALID_ARGUMENT` if `logs` does not match the name, as `resume` does
    */
   pause(log?: string): void;
   /**

@@ -123,7 +123,7 @@ class Trial {
 
   #setPaused(call: 'pause' | 'resume', log: string | undefined): void {
     const code = codeOf(() => this.#consumer[call](log));
-    this.#check(code === undefined, `${call} gave ${code}`);
+    this.#check((code === undefined) === (log === undefined || logs.includes(log)), `${call} gave ${code}`);
     for (const each of log === undefined ? logs : [log]) this.#paused[call === 'pause' ? 'add' : 'delete'](each);
   }
 
@@ -234,13 +234,7 @@ test('a late ack() or resume() is reported once, and does not throw', async () =
   warn.mockRestore();
 });
 
-test.each(['pause', 'resume'] as const)('%s() reports a name that cannot match, and does not throw', (call) => {
-  const errors: string[] = [];
-  const error = ({ message }: Error): void => {
-    errors.push(message);
-    consumer[call]('other');
-  };
-  const consumer = new ModelWorld().consumer({ logs: 'jobs/*', on: { error } });
-  consumer[call]('other');
-  expect(errors).toEqual([`${call}() had no effect: expected the name of one log that matches jobs/*, got 'other'`]);
+test.each(['pause', 'resume'] as const)('%s() refuses a name that cannot match', (call) => {
+  const consumer = new ModelWorld().consumer({ logs: 'jobs/*' });
+  expect(() => consumer[call]('other')).toThrow("log: expected the name of one log that matches jobs/*, got 'other'");
 });
