@@ -1,6 +1,5 @@
 import type { LogScope } from '../connection/log-scope.js';
 import { closed } from '../failures.js';
-import { withNullWarning } from '../logs/null-values.js';
 import type { Codec } from '../public/codec.js';
 import type { Consumer, ConsumerOptions } from '../public/consumer.js';
 import { settledOrLate } from '../waiting/settled-or-late.js';
@@ -33,13 +32,7 @@ class Consumers {
     const world = new ConnectedWorld(scope);
     this.#scope = scope;
     const turns = new ReadTurns(world.clock, () => scope.readsMax);
-    this.#shared = {
-      world,
-      syncs: new GroupSyncs(world),
-      turns,
-      observerOf: scope.components.consumerObserver,
-      outputCodecOf: ({ codec, to }) => withNullWarning(codec, to, scope),
-    };
+    this.#shared = { world, syncs: new GroupSyncs(world), turns, observerOf: scope.components.consumerObserver };
   }
 
   /** @throws CommitlogError `INVALID_ARGUMENT`, `CLOSED` */

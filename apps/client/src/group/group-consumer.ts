@@ -59,8 +59,6 @@ export interface GroupComponents {
   readonly observerOf?: ((group: string) => ConsumerObserver) | undefined;
   /** For the simulation, because `on.assigned` leaves out the changes of a share. */
   readonly onBegun?: (member: string, assigned: groupsV1.AssignedLog, soughtOffset: number | undefined) => void;
-  /** The codec for the results of `transform`. Default: that of the target. */
-  readonly outputCodecOf?: <U>(target: TransformTarget<U>) => TransformTarget<U>['codec'];
 }
 
 /** Number of answers with an obstacle before the warning. A log or member may be on its way. */
@@ -181,8 +179,7 @@ export class GroupConsumer<T> implements Consumer<T> {
       warn: (error: CommitlogError) => this.#events.warn(error),
     };
     const processorOf: ProcessorOf = (worker, attempts) => {
-      const outputCodec = this.#with.outputCodecOf?.(target) ?? target.codec;
-      const init = { codec, handler: this.#observer.transformer(handler), outputCodec };
+      const init = { codec, handler: this.#observer.transformer(handler), outputCodec: target.codec };
       const output = new StepWriter({ group, to: target.to }, worker, components);
       return new TransformProcessor(init, worker, { ...this.#forSteps(attempts), output });
     };

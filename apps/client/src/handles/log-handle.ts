@@ -15,7 +15,6 @@ import { requireGroupName, wireFrom } from '../group/settings.js';
 import { TransactionsClient } from '../group/transactions-client.js';
 import { named } from '../logs/log-messages.js';
 import { LogsClient } from '../logs/logs-client.js';
-import { withNullWarning } from '../logs/null-values.js';
 import { findLetters, mayNameLetters } from '../logs/partition-letters.js';
 import { createPartitioned, openPartitioned } from '../logs/partitions-client.js';
 import { QuotasClient } from '../logs/quotas-client.js';
@@ -74,13 +73,10 @@ export class LogHandle<T> implements Commitlog<T> {
   declare foundPartitions?: PartitionedLog<T>;
   readonly #scope: LogScope;
   readonly #codec: Codec<T>;
-  /** The codec for appends to this log. */
-  readonly #encoder: Codec<T>;
 
   constructor(scope: LogScope, codec: Codec<T>) {
     this.#scope = scope;
     this.#codec = codec;
-    this.#encoder = withNullWarning(codec, scope.init.log, scope);
   }
 
   /**
@@ -127,7 +123,7 @@ export class LogHandle<T> implements Commitlog<T> {
       const { expectedOffset, signal } = options;
       const { components } = this.#scope;
       const record = recordOf(
-        this.#encoder,
+        this.#codec,
         value,
         hasRecordOptions(options) ? options : undefined,
         components.clock.wallMs(),
@@ -145,7 +141,7 @@ export class LogHandle<T> implements Commitlog<T> {
     try {
       requireBatchOptions(options);
       const { components } = this.#scope;
-      const encoded = recordsOf(records, this.#encoder, components.clock.wallMs());
+      const encoded = recordsOf(records, this.#codec, components.clock.wallMs());
       return this.#scope.handOut(this.#router().appendBatch(encoded, options.expectedOffset, options.signal));
     } catch (error) {
       return this.#scope.handOut(Promise.reject(error));
@@ -180,7 +176,7 @@ export class LogHandle<T> implements Commitlog<T> {
   }
 
   producer(settings: ProducerSettings = {}): Producer<T> {
-    return handleProducer(settings, this.#encoder, this.#scope);
+    return handleProducer(settings, this.#codec, this.#scope);
   }
 
   read(options: ReadOptions = {}): Reading<T> {
@@ -342,7 +338,7 @@ export class LogHandle<T> implements Commitlog<T> {
     const logs = new ConnectedLogs(named(name), first);
     const { clock, random, warn } = components;
     const table = new LogTable(
-      { name, codec: withNullWarning(codec, name, first), maxBytes, deadlineMs: init.deadlineMs },
+      { name, codec, maxBytes, deadlineMs: init.deadlineMs },
       { logs, clock, random, warn, handOut: (write) => first.handOut(write) },
     );
     await table.load(signal);

@@ -3,7 +3,6 @@ import { optionalKey, recordsOf, requireKey } from '../append/batch-records.js';
 import type { Placed } from '../append/key-router.js';
 import type { LogScope } from '../connection/log-scope.js';
 import { closed, invalidCall } from '../failures.js';
-import { withNullWarning } from '../logs/null-values.js';
 import { type Codec, requireCodec } from '../public/codec.js';
 import type {
   AppendStray,
@@ -38,7 +37,6 @@ export class PartitionedView<T> implements PartitionedLog<T> {
   readonly hash: PartitionHash;
   readonly #log: Partitions;
   readonly #codec: Codec<T>;
-  readonly #encoder: Codec<T>;
   readonly #handleOf: HandleOf;
   #handles: readonly Commitlog<T>[];
 
@@ -48,7 +46,6 @@ export class PartitionedView<T> implements PartitionedLog<T> {
     this.hash = log.partitioning.hash;
     this.#log = log;
     this.#codec = codec;
-    this.#encoder = withNullWarning(codec, log.name, log.client);
     this.#handleOf = handleOf;
     this.#handles = handles;
     this.#addHandles();
@@ -76,7 +73,7 @@ export class PartitionedView<T> implements PartitionedLog<T> {
       const key = optionalKey(options.key);
       if (key === undefined && expectedOffset !== undefined) this.#log.requireOneOrder();
       return this.#log.client.handOut(
-        this.#log.append(recordOf(this.#encoder, value, options, this.#nowMs), expectedOffset, signal, key),
+        this.#log.append(recordOf(this.#codec, value, options, this.#nowMs), expectedOffset, signal, key),
       );
     } catch (error) {
       return this.#log.client.handOut(Promise.reject(error));
@@ -93,7 +90,7 @@ export class PartitionedView<T> implements PartitionedLog<T> {
         throw invalidCall('expectedOffset belongs to one partition: use `partitionOf(key).appendBatch`');
       }
       return this.#log.client.handOut(
-        this.#log.appendEach(recordsOf(records, this.#encoder, this.#nowMs), options.signal),
+        this.#log.appendEach(recordsOf(records, this.#codec, this.#nowMs), options.signal),
       );
     } catch (error) {
       return this.#log.client.handOut(Promise.reject(error));
@@ -155,7 +152,7 @@ export class PartitionedView<T> implements PartitionedLog<T> {
     if (client.isClosed) throw closed('the log', { outcome: 'not-applied' });
     const { name } = settings;
     const opened = this.#log.openSenders(name, how, options);
-    return { ...opened, producer: producerOf({ log: this.name, name, codec: this.#encoder }, opened, client) };
+    return { ...opened, producer: producerOf({ log: this.name, name, codec: this.#codec }, opened, client) };
   }
 
   /** Refuses options that make sense for only one log. */

@@ -11,7 +11,10 @@ export interface Codec<T> {
   encode(value: T): Uint8Array;
   /** @param bytes a view of the batch; copy it to keep it */
   decode(bytes: Buffer): T;
-  /** The value of a tombstone. Default: `decode` gets no bytes. */
+  /**
+   * The value of a tombstone. If that is `null`, then `null` with a key is also written as a
+   * tombstone. Default: `decode` gets no bytes.
+   */
   decodeNull?(): T;
 }
 
@@ -30,7 +33,7 @@ export function text(): Codec<string> {
 
 /**
  * Values as JSON. Values without a JSON form, such as `undefined` and functions, are refused. A
- * tombstone is read as `null`.
+ * tombstone is read as `null`, and `null` with a key is written as a tombstone.
  */
 export function json<T = unknown>(): Codec<T> {
   return {

@@ -177,7 +177,9 @@ export function recordOf<T>(codec: Codec<T>, value: T, options: RecordOptions | 
   if (options === undefined) return { value: encodeValue(codec, value), time: nowMs };
   const { key, producerTimeMs = nowMs } = options;
   const headers = options.headers === undefined ? undefined : headersOf(options.headers);
-  // `json()` reads a tombstone as `null`. A copy of that record must be a tombstone again.
+  // `json()` reads a tombstone as `null`, so `null` must be written as one.
+  if (value === null && key !== undefined && codec.decodeNull?.() === null) return tombstoneOf(options, nowMs);
+  // A copy keeps the mark of a Kafka client's null value, also without a key.
   const isNull = value === null && headers?.some((header) => header.key === nullHeader);
   return { value: isNull ? noBytes : encodeValue(codec, value), key: bytesOf(key), headers, time: producerTimeMs };
 }

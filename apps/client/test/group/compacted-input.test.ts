@@ -63,23 +63,21 @@ test.each([
 test.each([
   { input: '', key: Buffer.from('ada'), value: null, stored: '' },
   { input: '', key: 'ada', value: null, stored: '' },
-  { input: '', key: 'bob', value: null, stored: 'null' },
+  { input: '', key: 'bob', value: null, stored: '' },
   { input: '', key: 'ada', value: 0, stored: '0' },
-  { input: 'null', key: 'ada', value: null, stored: 'null' },
-])(
-  'only null for the key of a tombstone is a tombstone: $input, $key, $value',
-  async ({ input, stored, ...result }) => {
-    const world = new ModelWorld();
-    world.add('in', [
-      { key: Buffer.from('ada'), value: Buffer.from(input), headers: input ? [] : [{ key: nullHeader }] },
-    ]);
-    world.assign('in');
-    void world.consumer({ logs: 'in', codec: json() }).transform({ to: 'out', codec: json() }, () => result);
-    await world.pass(1000);
-    const isTombstone = world.logs.get('out')![0]!.headers!.some(({ key }) => key === nullHeader);
-    expect([world.valuesOf('out'), isTombstone]).toEqual([[stored], stored === '']);
-  },
-);
+  { input: 'null', key: 'ada', value: null, stored: '' },
+  { input: '', key: undefined, value: null, stored: 'null' },
+])('only null with a key is a tombstone: $input, $key, $value', async ({ input, stored, ...result }) => {
+  const world = new ModelWorld();
+  world.add('in', [
+    { key: Buffer.from('ada'), value: Buffer.from(input), headers: input ? [] : [{ key: nullHeader }] },
+  ]);
+  world.assign('in');
+  void world.consumer({ logs: 'in', codec: json() }).transform({ to: 'out', codec: json() }, () => result);
+  await world.pass(1000);
+  const isTombstone = world.logs.get('out')![0]!.headers!.some(({ key }) => key === nullHeader);
+  expect([world.valuesOf('out'), isTombstone]).toEqual([[stored], stored === '']);
+});
 
 test.each([text(), bytes()] as Codec<string>[])(
   'a tombstone and an empty value stay what they are: codec %#',

@@ -1,5 +1,5 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { type Commitlog, connect, json } from '../../src/index.js';
 
 let cluster: TestCluster;
@@ -113,26 +113,25 @@ test('a deletion fails, and names the partition that it cannot search', async ()
   });
 });
 
-test('null stays a value, with one warning for each compacted log', async () => {
-  const warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warnings.mockRestore());
-  const writer = await open();
-  const record = { key: 'a', value: null };
-  for (const name of ['batch', 'producer', 'results', 'copy']) await writer.logs.create(name, { compact: true });
-  await writer.append(null, record);
-  await writer.log('copy').append(null, { key: 'a', headers: [{ key: 'commitlog-null' }] });
-  await writer.log('batch').appendBatch([record, record]);
-  await writer.log('producer').producer().append(null, record);
-  const { partitions } = await writer.partitioned('appends', 2, { compact: true });
-  for (const partition of partitions) await partition.append(null, record);
-  await writer.partitioned('table', 2, { compact: true });
-  await (await writer.table('table')).set('a', null);
-  void writer.consumer({ group: 'g', logs: 'batch' }).transform({ to: 'results', codec: json() }, () => record);
-  const results = await writer.table('results');
-  await expect.poll(() => results.get('a'), { timeout: 120_000 }).toBeNull();
-  const warned = () => warnings.mock.calls.flatMap(([text]) => /"(.*)".*tombstone/.exec(`${text}`)?.[1] ?? []).sort();
-  await expect.poll(warned, { timeout: 120_000 }).toEqual(['appends', 'batch', 'producer', 'results', 'table']);
-  await writer.close();
+test('null deletes its key in every call that appends', async () => {
+  await client.logs.create('nulls', { compact: true, partitions: 2 });
+  await using table = await client.table('nulls');
+  const log = client.log('nulls');
+  const view = await client.partitioned('nulls');
+  const writes: Record<string, (key: string) => Promise<unknown>> = {
+    append: (key) => log.append(null, { key }),
+    batch: (key) => log.appendBatch([{ key, value: null }]),
+    producer: (key) => log.producer().append(null, { key }),
+    view: (key) => view.append(null, { key }),
+    transaction: (key) => client.transaction([{ log: 'nulls', records: [{ key, value: null }] }]),
+    table: (key) => table.set(key, null),
+  };
+  for (const [key, write] of Object.entries(writes)) {
+    await table.set(key, 'a value');
+    await write(key);
+    expect({ key, found: await client.lookup('nulls', key) }).toEqual({ key, found: undefined });
+  }
+  await expect.poll(() => [...table], { timeout: 120_000 }).toEqual([]);
 });
 
 test('a tombstone from transform reaches each partition with its key, once the log is compacted', async () => {
