@@ -79,12 +79,23 @@ it('admin for a group changes no log, and only cursors in readable logs', async 
   await team.groups.delete('billing');
 });
 
-it('admin for a name without group: moves cursors in any log', async () => {
-  const { root, team, create } = await nodeWith('billing, admin');
-  await create('secret');
-  await team.groups.reset('billing', { to: 'end', logs: ['secret'] });
-  expect(await cursorsOf(root)).toEqual({ secret: 1 });
-  await team.groups.delete('billing');
+it("admin for a log with a group's name moves no cursors in the logs of others", async () => {
+  const { root, team, create, send, runAsTeam } = await nodeWith('billing, admin', 'own, admin');
+  await create('own', 'secret');
+  await failAll(root, ['secret']);
+  await root.groups.reset('billing', { to: 'start', logs: ['own', 'secret'] });
+
+  await expect(team.groups.reset('billing', { to: 'end' })).rejects.toMatchObject(denied);
+  await expect(team.groups.reset('billing', { to: 'end', logs: ['secret'] })).rejects.toMatchObject(denied);
+  await expect(team.groups.delete('billing')).rejects.toMatchObject(denied);
+  expect((await runAsTeam('group', 'replay', 'billing')).err).toContain('needs the permission consume');
+  const { token } = await root.logs.createToken({ logs: ['billing', 'own'], allow: 'admin' });
+  expect(await send('POST', '/console/reset-group?group=billing&to=end', token)).toBe(401);
+  expect(await cursorsOf(root)).toEqual({ own: 0, secret: 0 });
+
+  await team.groups.reset('billing', { to: 'end', logs: ['own'] });
+  expect(await cursorsOf(root)).toEqual({ own: 1, secret: 0 });
+  expect(await send('POST', '/console/reset-group?group=billing&to=start&log=own', token)).toBe(200);
 });
 
 it('admin for a group replays only the dead letters of readable logs', async () => {

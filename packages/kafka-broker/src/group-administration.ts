@@ -86,7 +86,7 @@ function filterOf(names: readonly string[]): (name: string) => boolean {
 
 /**
  * The logs to which a deletion is limited. The coordinator knows only the subject, so this node
- * checks the token. `admin` for a name without `group:` needs no permission for the logs.
+ * checks the token.
  *
  * @throws ApiError `PERMISSION_DENIED`, which is audited
  */
@@ -94,10 +94,9 @@ async function checkedLogs(
   group: string,
   permissions: Permissions,
   kafka: KafkaCoordinator['kafka'],
-): Promise<groupsV1.LogIds | undefined> {
-  if (permissions.may('admin', group)) return undefined;
+): Promise<groupsV1.LogIds> {
   const logs = [...(await kafka.committed(group)).values()].flatMap(({ indexed }) => indexed ?? []);
-  for (const { name } of logs) permissions.require('consume', name);
+  for (const { name } of logs) if (!permissions.may('admin', name)) permissions.require('consume', name);
   return { ids: logs.map(({ id }) => id) };
 }
 

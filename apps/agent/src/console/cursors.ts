@@ -58,13 +58,8 @@ function checkedIds(logs: readonly Pick<groupsV1.GroupLog, 'log' | 'logId'>[], r
 }
 
 /** Checks that the visitor may change the cursor in a log. @throws ApiError `PERMISSION_DENIED` */
-export function requireLog(
-  log: string,
-  { session: { permissions }, parameters: { group = '' } }: ConsoleRequest,
-): void {
-  // With `admin` for a name without `group:`, every permission but `describe` is enough.
-  const mayWrite = permissions.may('produce', log) || permissions.may('admin', log);
-  if (!permissions.may('admin', group) || !mayWrite) permissions.require('consume', log);
+export function requireLog(log: string, { session: { permissions } }: ConsoleRequest): void {
+  if (!permissions.may('admin', log)) permissions.require('consume', log);
 }
 
 function placeOf(parameters: Parameters): groupsV1.ResetGroupRequest['to'] {

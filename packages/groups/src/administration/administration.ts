@@ -210,9 +210,7 @@ export class GroupAdministration {
     await index.loaded();
     const names = wish.patterns.filter((pattern) => !isPrefix(pattern));
     // Before the lookup, whose error tells whether a log exists.
-    if (!access.mayChangeAnyCursor(principal, name)) {
-      for (const log of names) access.requireConsumer(principal, log, index);
-    }
+    for (const log of names) if (!access.has(principal, ['admin'], log)) access.requireConsumer(principal, log, index);
     const named = this.#named(names);
     const { known, deleted, isNew } = await rounds.run({
       ...{ groups: [name], isCreating: false },

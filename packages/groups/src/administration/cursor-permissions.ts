@@ -18,9 +18,10 @@ export function requireCursors(
   { group, cursors, advice }: CursorChange,
   { access, index }: { readonly access: GroupAccess; readonly index: LogIndex },
 ): void {
-  if (access.mayChangeAnyCursor(principal, group)) return;
-  const denied = cursors.find(({ log }) => !mayConsume(principal, log, { access, index }));
+  const denied = cursors.find(
+    ({ log }) => !access.has(principal, ['admin'], log.name) && !mayConsume(principal, log, { access, index }),
+  );
   if (denied === undefined) return;
-  const rule = `admin for "${groupRuleName(group)}" changes only cursors in logs that the client may read`;
+  const rule = `admin for "${groupRuleName(group)}" changes only cursors in logs that the client may read or administer`;
   throw access.denial(principal, ['consume'], denied.log.name, 'log', `: ${rule}, and ${advice}`);
 }

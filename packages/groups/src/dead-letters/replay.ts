@@ -87,7 +87,7 @@ export class Replay {
     const isAdminEnough =
       !isToSource &&
       access.has(principal, ['admin'], group, 'group') &&
-      (isReadable || access.mayChangeAnyCursor(principal, group));
+      (isReadable || access.has(principal, ['admin'], source.name));
     if (
       access.isDenied(principal, source.name) ||
       !(isAdminEnough || access.has(principal, ['consume'], letters.name))

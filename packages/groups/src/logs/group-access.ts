@@ -28,14 +28,6 @@ export class GroupAccess {
     return actions.some((action) => authorizer.isAllowed(principal, action, name, kind));
   }
 
-  /**
-   * Whether an administrator of a group may change its cursors in all logs. A rule without `group:`
-   * allows that. With a rule for groups alone, it needs `consume` for each log.
-   */
-  mayChangeAnyCursor(principal: Principal, group: string): boolean {
-    return this.has(principal, ['admin'], group, 'log');
-  }
-
   /** Whether a caller may not read the dead letters of a log, because a rule denies that log. */
   isDenied(principal: Principal, source: string): boolean {
     return isSourceDenied(this.#security, principal, source);
