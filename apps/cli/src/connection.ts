@@ -86,15 +86,23 @@ const names = contextSettings.map((name) => name.toUpperCase().replaceAll('-', '
 const securityNames = names.filter((name) => name.startsWith('TLS_') || name === 'INSECURE');
 
 /**
- * Warnings of variables whose names differ from those above by case, an underscore or a final `S`,
- * such as `COMMITLOG_SERVER`.
+ * Refuses a variable whose name differs from one of those above by case, an underscore or a final
+ * `S`. If `COMMITLOG_SERVER` were ignored, the command would go to the cluster of the current
+ * context. A script may pass such a variable on as the flag, or as the right variable.
+ *
+ * @throws CommandError `usage`
  */
-export function misspelledVariables(environment: World['environment']): string[] {
-  const known = new Map(names.map((name) => [lettersOf(name), `COMMITLOG_${name}`]));
-  return Object.keys(environment).flatMap((name) => {
-    const meant = /^commit_?log_/i.test(name) ? known.get(lettersOf(name)) : undefined;
-    return meant === undefined || meant === name ? [] : [`${name} is ignored: the variable of this flag is ${meant}`];
-  });
+export function refuseMisspelledVariables(command: Command, environment: World['environment']): void {
+  for (const [at, setting] of contextSettings.entries()) {
+    const meant = `COMMITLOG_${names[at]}`;
+    const option = command.options.find(({ long }) => long === `--${setting}`);
+    if (environment[meant] || (option && command.getOptionValue(option.attributeName()) !== undefined)) continue;
+    const misspelled = Object.keys(environment).find(
+      (name) => environment[name] && /^commit_?log_/i.test(name) && lettersOf(name) === lettersOf(meant),
+    );
+    if (misspelled === undefined) continue;
+    throw new CommandError('usage', `${misspelled} would be ignored: rename it to ${meant}, or unset it`);
+  }
 }
 
 function lettersOf(name: string): string {

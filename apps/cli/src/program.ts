@@ -1,6 +1,6 @@
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 import { agentCommand } from './commands/agent.js';
-import { type ConnectionOptions, misspelledVariables } from './connection.js';
+import { type ConnectionOptions, refuseMisspelledVariables } from './connection.js';
 import { chosenContext } from './contexts/context-file.js';
 import { CommandError, exitStatus, isExpected, statusOf } from './errors.js';
 import { translated } from './familiar-forms.js';
@@ -56,7 +56,7 @@ export async function run(args: readonly string[], world: World): Promise<number
     if (command.options.some(({ long }) => long === '--context')) {
       const context = await chosenContext(command.opts<ConnectionOptions>().context, world);
       if (context !== undefined) invocation.context = context;
-      for (const warning of misspelledVariables(world.environment)) err.write(`commitlog: warning: ${warning}\n`);
+      refuseMisspelledVariables(command, world.environment);
     }
     // Only now, because advice must not name a context that does not exist.
     flags = carriedFlags(command);

@@ -69,14 +69,29 @@ describe('the output format', () => {
   });
 });
 
-it.each([
-  ['COMMITLOG_SERVER', 'COMMITLOG_SERVERS'],
-  ['COMMITLOG_TLSCA', 'COMMITLOG_TLS_CA'],
-])('warns of the variable %s, and suggests %s', async (name, suggestion) => {
-  const environment = { [name]: 'x', COMMITLOG_SERVER_PORT: 'tcp://10.0.0.5:7654', COMMITLOG_INSECURE: '1' };
-  const { err } = await typed(['log', 'list', '--servers', '127.0.0.1:1', '--deadline', '100ms'], { environment });
-  const warning = `commitlog: warning: ${name} is ignored: the variable of this flag is ${suggestion}\n`;
-  expect(err.match(/.*warning.*\n/g)).toEqual([warning]);
+describe('a misspelled variable', () => {
+  const listed = async (environment: Record<string, string>, ...flags: string[]) =>
+    await typed(['log', 'list', '--deadline', '100ms', ...flags], {
+      environment: { COMMITLOG_SERVER_PORT: 'tcp://10.0.0.5:7654', COMMITLOG_INSECURE: '1', ...environment },
+    });
+
+  it.each([
+    ['COMMITLOG_SERVER', 'COMMITLOG_SERVERS'],
+    ['COMMITLOG_TLSCA', 'COMMITLOG_TLS_CA'],
+    ['commitlog_tls_key', 'COMMITLOG_TLS_KEY'],
+  ])('%s is refused, with the suggestion %s', async (name, suggestion) => {
+    const flags = suggestion === 'COMMITLOG_SERVERS' ? [] : ['--servers', '127.0.0.1:1'];
+    expect(await listed({ [name]: '127.0.0.1:1' }, ...flags)).toMatchObject({
+      status: 2,
+      err: expect.stringContaining(`${name} would be ignored: rename it to ${suggestion}, or unset it`),
+    });
+  });
+
+  it("may be a script's own, if the flag or the right variable is given", async () => {
+    const own = { COMMITLOG_SERVER: '127.0.0.1:1' };
+    expect(await listed(own, '--servers', '127.0.0.1:1')).toMatchObject({ status: 3 });
+    expect(await listed({ ...own, COMMITLOG_SERVERS: '127.0.0.1:1' })).toMatchObject({ status: 3 });
+  });
 });
 
 it('completes its work when the reader of its output stops (`| head`)', async () => {

@@ -77,7 +77,9 @@ export function resolveConfiguration(sources: ConfigurationSources): ResolvedCon
     // The parser may notice a mistake only in another line.
     throw new ConfigurationError([...invisibleCauses(file!, () => true), { path: '', ...fileSource }]);
   }
-  const found = [fromProgram(given), fromFlags(flags), fromEnvironment(environment), fileSource];
+  const overriding = [fromProgram(given), fromFlags(flags)];
+  const overridden = new Set([...overriding.flatMap(({ values }) => [...values.keys()]), ...(file ? ['config'] : [])]);
+  const found = [...overriding, fromEnvironment(environment, overridden), fileSource];
   const problems: ConfigurationProblem[] = found.flatMap(({ misplaced }) => misplaced);
   const written = merge(found);
   const values: Partial<Record<SettingPath, unknown>> = {};
@@ -105,7 +107,7 @@ export function resolveConfiguration(sources: ConfigurationSources): ResolvedCon
   return {
     configuration: values as Configuration,
     shown: [...written].map(([path, each]) => ({ path, value: shownValue(path, each), origin: each.origin })),
-    warnings: [...found.flatMap(({ warnings }) => warnings), ...missingUnits(written), ...causes.map(sentenceOf)],
+    warnings: [...missingUnits(written), ...causes.map(sentenceOf)],
   };
 }
 

@@ -25,7 +25,6 @@ export class Source {
   readonly name: string;
   readonly values: Map<SettingPath, Written> = new Map();
   readonly misplaced: Misplaced[] = [];
-  readonly warnings: string[] = [];
 
   constructor(name: string) {
     this.name = name;
@@ -96,10 +95,18 @@ export function fromFlags(args: readonly string[]): Source {
  * Variables that begin with `COMMITLOG_`. An empty one sets nothing. Unknown ones are ignored,
  * because other programs use the same prefix: Kubernetes sets `COMMITLOG_ADMIN_SERVICE_HOST` for a
  * Service named `commitlog-admin`, Docker sets `COMMITLOG_PORT_7654_TCP` for a linked container,
- * and build servers set names like `COMMITLOG_VERSION`. A name that is nearly a setting's gives a
- * warning. Values of unknown variables are never shown.
+ * and build servers set names like `COMMITLOG_VERSION`. Values of unknown variables are never
+ * shown.
+ *
+ * A name that is nearly a setting's is refused: with `COMMITLOG_DATADIR`, the records would miss
+ * their volume. A script may pass such a variable on as the flag, or as the right variable.
+ *
+ * @param given the paths of the settings that override the environment, and `config` with a file
  */
-export function fromEnvironment(environment: Readonly<Record<string, string | undefined>>): Source {
+export function fromEnvironment(
+  environment: Readonly<Record<string, string | undefined>>,
+  given: ReadonlySet<string>,
+): Source {
   const source = new Source('the environment');
   for (const [name, written] of Object.entries(environment)) {
     if (!/^commit_?log_/i.test(name) || written === undefined) continue;
@@ -108,9 +115,9 @@ export function fromEnvironment(environment: Readonly<Record<string, string | un
     const path = pathsByVariable.get(name);
     if (path !== undefined) source.set(path, { value, origin: name });
     else if (!isOfLinkedService(value)) {
-      const suggestion = suggestionFor(name);
-      if (suggestion === undefined) continue;
-      source.warnings.push(`${name} is ignored: the variable of this setting is ${variableOf(suggestion.path)}`);
+      const meant = suggestionFor(name)?.path;
+      if (meant === undefined || given.has(meant) || environment[variableOf(meant)]) continue;
+      source.refuse({ path: name, value: name, origin: source.name }, 'the variable of a setting', variableOf);
     }
   }
   return source;

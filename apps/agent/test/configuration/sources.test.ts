@@ -3,9 +3,6 @@ import { resolveConfiguration } from '../../src/index.js';
 import { insecure, problemsOf, yaml } from './problems.js';
 
 describe('the environment', () => {
-  const warningsOf = (environment: Record<string, string>) =>
-    resolveConfiguration({ flags: insecure, environment }).warnings;
-
   it.each([
     [
       'Kubernetes sets for Services named commitlog and commitlog-…',
@@ -46,7 +43,7 @@ describe('the environment', () => {
       { COMMITLOG_SERVERS: 'a:1', COMMITLOG_DEADLINE: '10s', COMMITLOG_OUTPUT: 'json', COMMITLOG_SEED: '1' },
     ],
   ])('ignores what %s', (_, environment) => {
-    expect(warningsOf(environment)).toEqual([]);
+    expect(problemsOf({ flags: insecure, environment })).toEqual([]);
   });
 
   it.each([
@@ -56,10 +53,16 @@ describe('the environment', () => {
     ['COMMIT_LOG_DATA_DIR', 'COMMITLOG_DATA_DIR'],
     ['COMMITLOG_NODE_NAME', 'COMMITLOG_NODE_ID'],
     ['COMMITLOG_CONFIG_FILE', 'COMMITLOG_CONFIG'],
-  ])('warns of %s, without its value, and suggests %s', (name, suggestion) => {
-    const [warning, ...others] = warningsOf({ [name]: 'secret' });
-    expect(others).toEqual([]);
-    expect(warning).toBe(`${name} is ignored: the variable of this setting is ${suggestion}`);
+  ])('refuses %s, without showing its value, and suggests %s', (name, suggestion) => {
+    const [problem, ...others] = problemsOf({ flags: ['--insecure'], environment: { [name]: 'secret' } });
+    expect(problem).toMatch(new RegExp(`^${name} \\(the environment\\): expected .*${suggestion}\\b`));
+    expect([problem, ...others].join()).not.toContain('secret');
+  });
+
+  it("accepts a script's own variable, if the flag or the right variable is given", () => {
+    const environment = { COMMITLOG_NODE_NAME: 'n1', COMMITLOG_DATADIR: 'a', COMMITLOG_DATA_DIR: 'a' };
+    expect(problemsOf({ flags: insecure, environment })).toEqual([]);
+    expect(problemsOf({ flags: insecure, environment: { COMMITLOG_CONFIG_FILE: 'a' }, file: yaml('') })).toEqual([]);
   });
 
   it('accepts quotes and line ends that an --env-file leaves in values', () => {

@@ -44,9 +44,9 @@ describe('config show', () => {
 
   it('warns on standard error, and in JSON', async () => {
     const args = ['config', 'validate', '--insecure', '--node-id', 'n1', '--json'];
-    const { status, out, err } = await typed(args, { environment: { COMMITLOG_DATADIR: 'x' } });
-    const warning = 'COMMITLOG_DATADIR is ignored: the variable of this setting is COMMITLOG_DATA_DIR';
-    expect({ status, err }).toEqual({ status: 0, err: `commitlog: warning: ${warning}\n` });
+    const { status, out, err } = await typed(args, { environment: { COMMITLOG_SCRUB_EVERY: '86400000' } });
+    const warning = expect.stringContaining('scrub.every');
+    expect({ status, err }).toEqual({ status: 0, err: expect.stringMatching(/^commitlog: warning: .*scrub\.every/) });
     expect(lastLine(out)).toMatchObject({ isValid: true, warnings: [warning] });
   });
 
