@@ -164,6 +164,6 @@ describe('a signal during a request that the server never answers', () => {
   });
 
   it('ends bench while it appends', async () => {
-    expect(await interrupted('bench produce', { listMembers: { members: [] } })).toMatchObject(ended);
+    expect(await interrupted('bench produce --log default', { listMembers: { members: [] } })).toMatchObject(ended);
   });
 });

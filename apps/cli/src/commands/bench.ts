@@ -64,19 +64,27 @@ export function benchCommands(parent: Command, invocation: Invocation): void {
         'after',
         what === 'consume' ? '\nExample:\n  commitlog bench consume --records 1000000' : examples(what),
       )
-      .action((options: BenchOptions) => run(what, options, invocation));
+      .action(async (options: BenchOptions) => {
+        if (what !== 'consume' && options.cluster === undefined && command.getOptionValueSource('log') === 'default') {
+          throw new CommandError(
+            'usage',
+            'the test records stay in their log, and its readers get them: use --log with a log for this purpose, or --cluster 3 for a temporary cluster',
+          );
+        }
+        await run(what, options, invocation);
+      });
   }
 }
 
 function examples(what: What): string {
   return `
-Without --cluster, the records stay in the log. With --rate, the latency of a record counts from its scheduled time.
+Give --cluster, or a --log in which the records may stay. With --rate, the latency of a record counts from its scheduled time.
 The partitions of a partitioned log get the records in turn, without keys.
 
 Examples:
   commitlog bench ${what} --cluster 3 --records 1000000 --verify
-  commitlog bench ${what} --records 10000 --in-flight 1
-  commitlog bench ${what} --rate 5000 --json`;
+  commitlog bench ${what} --log trial --records 10000 --in-flight 1
+  commitlog bench ${what} --log trial --rate 5000 --json`;
 }
 
 async function run(what: What, options: BenchOptions, invocation: Invocation): Promise<void> {

@@ -178,7 +178,7 @@ async function tellHowToGoOn(
     [`${commandName} cluster status`, 'show its health'],
     [`echo hello | ${commandName} produce`, 'append a record'],
     [`${commandName} consume --last 10`, 'print the last ten records'],
-    [`${commandName} bench both --records 100000`, 'measure it'],
+    [`${commandName} bench both --log default`, 'measure it'],
     [`kill ${processes}; rm -r ${dir}`, 'stop and delete it'],
   ];
   const width = Math.max(...commands.map(([command]) => command!.length));

@@ -157,11 +157,9 @@ async function trim(log: string, options: TrimOptions, invocation: Invocation): 
   const startBefore = Number(startOffset);
   if (isCompacted && before > startBefore && !yes) {
     world.err.write(
-      `commitlog: warning: "${log}" is compacted, so this trim deletes each live key whose newest record is before offset ${count(before)}. To free space and keep all keys: commitlog log compact ${log}\n`,
+      `"${log}" is compacted, so this trim deletes each live key whose newest record is before offset ${count(before)}. To free space and keep all keys: commitlog log compact ${log}\n`,
     );
-    if (world.in.isTerminal && !dryRun) {
-      await awaitChange(confirmName(log, 'log', world, 'trim'), world.interruption(), 'nothing was trimmed');
-    }
+    if (!dryRun) await awaitChange(confirmName(log, 'log', world, 'trim'), world.interruption(), 'nothing was trimmed');
   }
   const report = async (start: number, json: object, text: string): Promise<void> => {
     const mayBeOutdated =

@@ -7,7 +7,7 @@ const { environment } = oneNode();
 
 it('measures both directions, and reports machine, durability and verification', async () => {
   const args = ['bench', 'both', '--records', '3000', '--size', '100', '--warm-up', '500', '--verify', '--json'];
-  const { status, out, err } = await typed(args, { environment });
+  const { status, out, err } = await typed([...args, '--log', 'default'], { environment });
   expect({ status, err }).toEqual({ status: 0, err: '' });
   const figures = {
     records: 3000,
@@ -31,7 +31,7 @@ it('measures both directions, and reports machine, durability and verification',
 
 it('appends at the given rate and in order', async () => {
   const args = ['bench', 'produce', '--records', '4000', '--warm-up', '0', '--rate', '8000', '--verify', '--json'];
-  const { status, out } = await typed(args, { environment });
+  const { status, out } = await typed([...args, '--log', 'default'], { environment });
   expect({ status, verified: lastLine(out).verified }).toEqual({ status: 0, verified: true });
   // The last record is due 3999/8000 s after the first.
   expect((lastLine(out).produce as { ms: number }).ms).toBeGreaterThanOrEqual(499);
@@ -45,13 +45,21 @@ it('consume measures existing records and prints a table', async () => {
   expect(out).toMatch(/^ {2}durability +acknowledged when 1 of 1 voters has written it and synced it to disk/m);
 });
 
+it.each(['produce', 'both'])('bench %s appends only to a log that is named', async (what) => {
+  const info = async () => (await typed(['log', 'info', '--json'], { environment })).out;
+  const before = await info();
+  const { status, err } = await typed(['bench', what, '--records', '1'], { environment });
+  expect({ status, err }).toEqual({ status: 2, err: expect.stringMatching(/--log .* --cluster/) });
+  expect(await info()).toBe(before);
+});
+
 describe('refuses invalid arguments and says what it expects', () => {
   it.each([
     ['--cluster', '2', '--cluster 2: expected 1, 3 or 5 nodes'],
     ['--size', '3', '--size 3: expected 16 to'],
     ['--records', '0', 'Expected a whole number of at least 1'],
   ])('%s %s', async (flag, value, message) => {
-    const { status, err } = await typed(['bench', 'both', flag, value], { environment });
+    const { status, err } = await typed(['bench', 'both', '--log', 'default', flag, value], { environment });
     expect(status).toBe(2);
     expect(err).toContain(message);
   });

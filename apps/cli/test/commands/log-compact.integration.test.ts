@@ -106,16 +106,18 @@ it('warns once that null does not delete a key of a compacted log', async () => 
   expect(await run('produce --log plain --key a', { input })).toMatchObject({ status: 0, err: '' });
 });
 
-it('asks before a trim of live keys, and warns a script', async () => {
+it('asks before a trim of live keys, and needs --yes in a script', async () => {
   const typing = (text: string) => ({ input: [Buffer.from(`${text}\n`)], isTerminal: true });
   await run('log create live --compact');
   for (const key of ['a', 'b', 'c']) await run('produce --log live --format ndjson', lines({ key, value: '1' }));
   expect(await run('log trim live --before 1', typing('no'))).toMatchObject({ status: 2, out: '' });
   expect((await run('log trim live --before 1', typing('live'))).out).toContain('deleted at most 1 record');
   expect(await run('log trim live --before 2')).toMatchObject({
-    status: 0,
-    err: expect.stringMatching(/warning: .* live key .* log compact live/),
+    status: 2,
+    err: expect.stringMatching(/live key .* log compact live\n.* the flag --yes/),
   });
+  expect(await run('log trim live --before 2 --dry-run')).toMatchObject({ status: 0 });
+  expect((await run('log trim live --before 2 --yes')).out).toContain('deleted at most 1 record');
   // The copy of a single record is larger than its original.
   expect((await run('log compact live')).out).toMatch(/kept 1 of 1 record, in \d+ B\n/);
   expect(await run('log trim live --before 3 --yes')).toMatchObject({ status: 0, err: '' });
