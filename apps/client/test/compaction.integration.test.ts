@@ -179,10 +179,33 @@ test('a table of a log without compaction works, and ends with its client', asyn
   expect(() => table.size).toThrow('the client was closed');
 });
 
+test('a log with a retention limit becomes compacted only with a decision about that limit', async () => {
+  const { logs } = client;
+  await logs.create('limited', { retention: { maxAge: '7d' } });
+  await expect(logs.change('limited', { compact: true })).rejects.toThrow('retention: {}');
+  expect((await logs.describe('limited')).compaction).toBeUndefined();
+  const { compaction, retention } = await logs.change('limited', { compact: true, retention: {} });
+  expect({ compaction, retention }).toEqual({ compaction: {}, retention: {} });
+});
+
+test('a change keeps the retention limit that it does not name', async () => {
+  const { logs } = client;
+  await logs.create('lawful', { retention: { maxAgeMs: 9e6 } });
+  const changed = async (change: Parameters<typeof logs.change>[1]) => (await logs.change('lawful', change)).retention;
+  expect(await changed({ retention: { maxBytes: 1e9 } })).toEqual({ maxAgeMs: 9e6, maxBytes: 1e9 });
+  expect(await changed({ retention: { maxAge: '1h' } })).toEqual({ maxAgeMs: 3_600_000, maxBytes: 1e9 });
+  expect(await changed(({ retention: { maxBytes } }) => ({ retention: { maxBytes: maxBytes! } }))).toEqual({
+    maxBytes: 1e9,
+  });
+  expect(await changed({ retention: {} })).toEqual({});
+});
+
 test('the ages of a log can be changed, but not whether it is compacted', async () => {
   const { logs } = client;
   expect((await logs.create('aged', { compact: { minAge: '1h' } })).compaction).toEqual({ minAgeMs: 3_600_000 });
-  expect((await logs.change('aged', { compact: { tombstoneMs: 0 } })).compaction).toEqual({ tombstoneMs: 0 });
+  const both = { minAgeMs: 3_600_000, tombstoneMs: 0 };
+  expect((await logs.change('aged', { compact: { tombstoneMs: 0 } })).compaction).toEqual(both);
+  expect((await logs.change('aged', { compact: true })).compaction).toEqual(both);
   await expect(logs.change('aged', { compact: false })).rejects.toThrow('cannot be turned off');
   await expect(logs.create('aged', { compact: false })).rejects.toMatchObject({ code: 'LOG_EXISTS' });
   expect(await logs.compact('aged')).toEqual([{ log: 'aged' }]);

@@ -4,6 +4,7 @@ import { tombstoneMsDefault } from '@commitlog/record';
 import type { Command } from 'commander';
 import { confirmName } from '../confirmation.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
+import { CommandError } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { nonEmpty } from '../kinds.js';
 import { withClient } from '../log-client.js';
@@ -96,21 +97,27 @@ function reportOf({ name, compaction = {} }: LogDetails, gain: Gain): string {
  */
 export async function confirmCompaction(
   { name, compaction, archive, retention }: LogDescription,
-  { yes = false }: { readonly yes?: boolean },
+  options: { readonly yes?: boolean; readonly retention?: number; readonly maxBytes?: number },
   { world }: Invocation,
 ): Promise<void> {
   // The cluster refuses it for a log with an archive.
   if (compaction !== undefined || archive !== undefined) return;
+  const undecided = [
+    ...(retention.maxAgeMs !== undefined && options.retention === undefined ? ['--retention unlimited'] : []),
+    ...(retention.maxBytes !== undefined && options.maxBytes === undefined ? ['--max-bytes unlimited'] : []),
+  ];
+  if (undecided.length > 0) {
+    throw new CommandError(
+      'usage',
+      `the retention of "${name}" would also remove the current value of a key. To keep all keys, add ${undecided.join(' ')}. To keep a limit, give it again`,
+    );
+  }
   world.err.write(`Compaction removes each record of "${name}" whose key has a newer one, also if a group has not read it yet.
 It may begin at once, and cannot be turned off. Earlier records without a key stay. From then on, these are refused:
   - reads and forks by the Durable Streams protocol (HTTP)
   - reads and groups of SDKs and commands from before compaction, and gRPC's Consume and ConsumeStream
   - new records without a key, and dead letters
 `);
-  if (Object.keys(retention).length > 0) {
-    world.err.write(
-      'Its retention still removes the newest record of a key. To keep all keys, add --retention unlimited --max-bytes unlimited\n',
-    );
-  }
-  if (!yes) await awaitChange(confirmName(name, 'log', world, 'compact'), world.interruption(), 'nothing was changed');
+  if (options.yes) return;
+  await awaitChange(confirmName(name, 'log', world, 'compact'), world.interruption(), 'nothing was changed');
 }

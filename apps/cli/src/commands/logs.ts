@@ -141,7 +141,6 @@ Examples:
         if (settings.compact && !options.compact) {
           throw new CommandError('usage', '--min-age and --tombstone-age need --compact');
         }
-        warnOfShortRetention(settings, invocation);
         const { ifMissing = false } = options;
         if (partitions !== undefined && !ifMissing)
           return await createPartitions(client, name, { ...settings, partitions }, invocation);
@@ -258,8 +257,7 @@ Examples:
       if (options.compact) {
         await withClient(options, invocation, async ({ logs }, signal) => {
           const log = await awaitChange(logs.describe(name), signal, 'nothing was changed');
-          const { retention = log.retention } = settingsOf(options, log);
-          await confirmCompaction({ ...log, retention }, options, invocation);
+          await confirmCompaction(log, options, invocation);
         });
       }
       await withChange(options, invocation, async ({ logs }) => {
@@ -274,7 +272,6 @@ Examples:
           unordered,
           keyPlacement,
         }));
-        warnOfShortRetention(log, invocation);
         const unconfirmed = partitions && (await awaitGrowth(log, logs, invocation));
         const count = partitions ? `${some(partitions, 'partition')}, ` : '';
         const keys = keyPlacement ? `, keys ${keyPlacementText(log)}` : '';
@@ -419,18 +416,6 @@ function replicas(text: string): 1 | 3 | 5 {
   const value = Number(text);
   if (value === 1 || value === 3 || value === 5) return value;
   throw new InvalidArgumentError('Allowed choices are 1, 3, 5.');
-}
-
-/** Users may expect that retention limits only the disks, and that the archive keeps the rest. */
-function warnOfShortRetention(
-  { retention, archive }: Pick<LogSettings, 'retention' | 'archive'>,
-  { world }: Invocation,
-): void {
-  if (!archive || archive.afterMs === undefined || retention?.maxAgeMs === undefined) return;
-  if (retention.maxAgeMs > archive.afterMs) return;
-  world.err.write(
-    'commitlog: warning: retention deletes the records before they are archived. To keep them, make --retention longer than --archive-after\n',
-  );
 }
 
 function archiveAge(text: string): number | 'off' {

@@ -33,9 +33,11 @@ it('sets and shows the archive in commands and the console, and keeps it in a ba
   const ask = (path: string, method = 'GET') => fetch(`${first.agent.httpUrl}/console/${path}`, { method });
   expect(await run('log create orders --partitions 2 --archive-after 2d')).toMatchObject({ status: 0 });
   expect((await run('log describe orders')).out).toContain('all are kept, archived after 2 d');
-  expect((await run('log change orders --retention 2d')).err).toContain('before they are archived');
+  const tooShort = { status: 2, err: expect.stringContaining('before they are archived') };
+  expect(await run('log change orders --retention 2d')).toMatchObject(tooShort);
   const changed = await run('log change orders --retention 30d');
   expect(changed).toMatchObject({ out: expect.stringContaining('archived after 2 d'), err: '' });
+  expect(await run('log change orders --archive-after 40d')).toMatchObject(tooShort);
   expect((await run('log change orders --archive-after 500ms')).err).toContain('at least 1s');
   expect((await run('log change orders --archive-after off')).out).toContain('archiving is off');
   expect((await run('log change orders --compact')).err).toContain('it has an archive');
@@ -55,7 +57,7 @@ it('sets and shows the archive in commands and the console, and keeps it in a ba
   await run('log delete orders --yes');
   expect((await run('log purge orders --yes')).out).toContain('archived ones after an hour');
 
-  expect((await run('log create short --retention 1d --archive-after 2d')).err).toContain('before they are archived');
+  expect(await run('log create short --retention 1d --archive-after 2d')).toMatchObject(tooShort);
 
   expect((await restore('backup dropped')).err).toContain('"orders" will have no archive');
   await start('dropped');

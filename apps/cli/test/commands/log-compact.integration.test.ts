@@ -135,12 +135,20 @@ it('makes an existing log compacted only after it has asked', async () => {
   await post();
   await run('produce --log later --format ndjson', people);
   expect((await run('log change later --min-age 1h')).err).toContain('log change later --compact');
-  expect(await run('log change later --compact')).toMatchObject({
+  for (const flags of ['--yes', '--yes --max-bytes unlimited']) {
+    expect(await run(`log change later --compact ${flags}`)).toMatchObject({
+      status: 2,
+      err: expect.stringContaining('--retention unlimited'),
+    });
+  }
+  expect(await run('log change later --compact --retention 7d')).toMatchObject({
     status: 2,
-    err: expect.stringMatching(/are refused.*HTTP.*Its retention.*--yes/s),
+    err: expect.stringMatching(/are refused.*HTTP.*--yes/s),
   });
   const typing = { input: [Buffer.from('later\n')], isTerminal: true };
-  expect(await run('log change later --compact --tombstone-age 2d', typing)).toMatchObject({ status: 0 });
+  expect(await run('log change later --compact --retention unlimited --tombstone-age 2d', typing)).toMatchObject({
+    status: 0,
+  });
   expect((await run('log compact later')).out).toContain('kept 3 of 4 records');
   // The retry of a stored request needs no key.
   expect((await post()).status).toBe(204);

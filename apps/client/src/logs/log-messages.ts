@@ -18,6 +18,7 @@ import type {
   Retention,
 } from '../public/logs.js';
 import { isPlain, requireAtMostOne } from '../public/options.js';
+import { requireTimeToArchive } from './changed-settings.js';
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */
 export function named(name: string): string {
@@ -52,12 +53,14 @@ export function wireSettings(
   if (replicas !== undefined && ![1, 3, 5].includes(replicas)) {
     throw invalid(`replicas: expected 1, 3 or 5, got ${String(replicas)}`);
   }
-  return {
+  const wired = {
     replicas,
     retention: wireRetention(retention),
     compaction: wireCompaction(compact),
     archive: wireArchive(archive),
   };
+  requireTimeToArchive(wired.retention, wired.archive);
+  return wired;
 }
 
 function wireRetention(retention: LogSettings['retention']): logsV1.Retention | undefined {

@@ -23,6 +23,7 @@ import type {
 import { requireOptions } from '../public/options.js';
 import { requireSettings } from '../public/settings.js';
 import type { Token, TokenSettings } from '../public/tokens.js';
+import { completedChange } from './changed-settings.js';
 import { compactLogs } from './compaction-runs.js';
 import { grow, type PlannedChange, requireGrowth } from './growth.js';
 import {
@@ -153,7 +154,9 @@ export class LogsClient implements Logs {
     const readCondition = async (how: CallTimeout): Promise<PlannedChange> => {
       const { kind, log, revision } = await describe(how);
       const wanted = typeof settings === 'function' ? returnedSettings(settings(log)) : settings;
-      const request = { ...requestOf(wanted), unchangedSince: revision };
+      const given = requestOf(wanted);
+      const completed = completedChange(given, log, typeof settings === 'function');
+      const request = { ...given, ...completed, unchangedSince: revision };
       if (wanted.compact === false && log.compaction !== undefined) {
         throw invalid(`compact: "${name}" is compacted, which cannot be turned off. A long minAge keeps its records`);
       }

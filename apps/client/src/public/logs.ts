@@ -188,7 +188,7 @@ export interface LogSettings {
   readonly retention?: Retention & { readonly maxAge?: Duration };
   /**
    * Whether the log removes records whose key has a newer one. `logs.change` turns that on with
-   * `true` or `enable`, and never off. It replaces the times as a whole. Default: false.
+   * `true` or `enable`, and never off. Default: false.
    */
   readonly compact?: boolean | CompactionSettings;
   /**
@@ -322,10 +322,14 @@ export interface Logs {
   hasHidden(): Promise<boolean>;
   describe(name: string): Promise<LogDetails>;
   /**
-   * Changes the given settings. `retention` is replaced as a whole. To keep one of its limits, pass
-   * a function: `({ retention }) => ({ retention: { ...retention, maxBytes } })`. It is called
-   * again if the log changes meanwhile, possibly with its own result. So it must not compute
-   * relative values, such as half of a limit.
+   * Changes the given settings. A limit or a time that is left out stays, but `retention: {}` lifts
+   * both limits. To lift one, pass a function, whose `retention` is the whole new one:
+   * `({ retention: { maxBytes } }) => ({ retention: { maxBytes } })`. It is called again if the log
+   * changes meanwhile, possibly with its own result. So it must not compute relative values, such
+   * as half of a limit.
+   *
+   * @throws CommitlogError `INVALID_ARGUMENT` if it turns compaction on for a log with a retention
+   * limit and has no `retention`, or if the retention would end before records are archived
    */
   change(name: string, settings: LogChange | ((log: LogDescription) => LogChange)): Promise<LogDescription>;
   /**

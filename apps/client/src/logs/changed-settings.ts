@@ -1,0 +1,59 @@
+/** What a change of some settings means for a log's other ones. It must not remove more records. */
+
+import type { logsV1 } from '@commitlog/api/client';
+import { quantityText, timeUnits } from '@commitlog/runtime';
+import { invalid } from '../failures.js';
+import type { LogDescription } from '../public/logs.js';
+
+type Change = Pick<logsV1.ChangeLogRequest, 'retention' | 'compaction' | 'enablesCompaction' | 'archive'>;
+
+/**
+ * The servers replace `retention` and `compaction` as a whole, so this adds the parts that stay.
+ *
+ * @param hasAllLimits whether a retention limit that the change leaves out is lifted
+ * @throws CommitlogError `INVALID_ARGUMENT` if the log's retention would defeat the change
+ */
+export function completedChange(change: Change, log: LogDescription, hasAllLimits: boolean): Change {
+  const { retention: given, compaction, enablesCompaction, archive } = change;
+  const before = { maxAgeMs: wire(log.retention.maxAgeMs), maxBytes: wire(log.retention.maxBytes) };
+  // The servers refuse to compact a log with an archive.
+  const turnsCompactionOn = enablesCompaction && log.compaction === undefined && log.archive === undefined;
+  if (turnsCompactionOn && hasLimit(before) && given === undefined) {
+    throw invalid(
+      `compact: the retention of "${log.name}" would also remove the current value of a key. To keep all keys, add retention: {}. To keep the retention, repeat it`,
+    );
+  }
+  const retention =
+    given === undefined || hasAllLimits || !hasLimit(given)
+      ? given
+      : { maxAgeMs: given.maxAgeMs ?? before.maxAgeMs, maxBytes: given.maxBytes ?? before.maxBytes };
+  if (archive !== undefined || (retention ?? before).maxAgeMs !== before.maxAgeMs) {
+    requireTimeToArchive(retention ?? before, archive ?? { afterMs: wire(log.archive?.afterMs) });
+  }
+  const times = compaction && {
+    minAgeMs: compaction.minAgeMs ?? wire(log.compaction?.minAgeMs),
+    tombstoneMs: compaction.tombstoneMs ?? wire(log.compaction?.tombstoneMs),
+  };
+  return { retention, compaction: times };
+}
+
+/**
+ * Users of Kafka's `local.retention.ms` expect that retention limits only the disks.
+ *
+ * @throws CommitlogError `INVALID_ARGUMENT`
+ */
+export function requireTimeToArchive({ maxAgeMs }: logsV1.Retention = {}, { afterMs }: logsV1.Archive = {}): void {
+  if (maxAgeMs === undefined || afterMs === undefined || maxAgeMs > afterMs) return;
+  const [maxAge, after] = [maxAgeMs, afterMs].map((ms) => quantityText(Number(ms), timeUnits));
+  throw invalid(
+    `a retention of ${maxAge} deletes the records before they are archived, which is after ${after}. Retention applies to the archive too: make it longer, archive earlier, or turn the archive off`,
+  );
+}
+
+function hasLimit({ maxAgeMs, maxBytes }: logsV1.Retention): boolean {
+  return maxAgeMs !== undefined || maxBytes !== undefined;
+}
+
+function wire(value: number | undefined): bigint | undefined {
+  return value === undefined ? undefined : BigInt(value);
+}
