@@ -84,7 +84,7 @@ describe('events', () => {
     expect(pairsOf((await (await open('growing/1'))('ready')).records)).toEqual(['a=3']);
   });
 
-  it('and values name the records that a trim of a new partition may have outdated', async () => {
+  it('name the records that a trim of a new partition may have outdated, which values leave out', async () => {
     const log = await client.partitioned('trimmed', 1);
     const readyOf = async (name: string) => JSON.parse((await (await open(name))('ready')).data!);
     await log.append(bytes('old'), { key: 'a' });
@@ -94,7 +94,7 @@ describe('events', () => {
     await client.logs.trim('trimmed/1', { before: 1 });
     for (const node of cluster.agents.keys()) {
       const response = await get('/values/trimmed?key=a', node);
-      expect([await text(response), response.headers['record-may-be-outdated']]).toEqual(['old', 'true']);
+      expect(response.resume().statusCode).toBe(404);
     }
     expect(await readyOf('trimmed')).toEqual({ mayBeOutdated: [{ partition: 0, beforeOffset: 1 }] });
     expect(await readyOf('trimmed/1')).toEqual({});

@@ -209,9 +209,3 @@ export function skippedRecords(log: string, count: number, callback: string): Co
   const message = `skipped ${count} ${count === 1 ? 'record' : 'records'} of log "${log}" that retention, a trim or the log's deletion has removed. Keep records for longer, or handle this in \`${callback}\``;
   return new CommitlogError('OFFSET_OUT_OF_RANGE', message);
 }
-
-/** The warning of a lookup or a table. @param check how the program finds the affected keys */
-export function outdatedValues(log: string, check: string): CommitlogError {
-  const message = `a value from "${log}" may be outdated: the log has grown, and a trim or retention may have removed the key's newer record from its new partition. Check ${check}, and write such keys again`;
-  return new CommitlogError('OFFSET_OUT_OF_RANGE', message);
-}

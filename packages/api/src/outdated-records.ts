@@ -14,14 +14,15 @@ export interface OutdatedRange {
 
 /**
  * Where the records begin that a key may have got in other partitions, after one of its records.
- * That record may be outdated if a trim has passed one of these places.
+ * Once a trim has passed one of these places, lookups and tables count that record as removed, just
+ * as a trim of one log removes all older records.
  */
 export function laterPlacesOf(key: Uint8Array, record: RecordPlace, layout: PartitionLayout): readonly RecordPlace[] {
-  // Kafka's clients write to a key's former partition also within the next generation.
-  const first = Math.max(generationOf(record, layout), 1);
+  const own = generationOf(record, layout);
+  if (own === layout.partitioning.earlierCounts?.length) return [];
   return homesOf(key, layout.partitioning).flatMap((partition, generation) => {
-    if (generation < first || partition === record.partition) return [];
-    return [{ partition, offset: layout.generationEnds[partition]![generation - 1] ?? 0 }];
+    const offset = layout.generationEnds[partition]![generation - 1];
+    return generation <= own || partition === record.partition || offset === undefined ? [] : [{ partition, offset }];
   });
 }
 

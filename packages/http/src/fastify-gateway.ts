@@ -169,7 +169,6 @@ const exposedHeaders = [
   'record-partition',
   'record-offset',
   'record-missing',
-  'record-may-be-outdated',
   'producer-epoch',
   'producer-seq',
   'producer-expected-seq',

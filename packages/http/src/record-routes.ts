@@ -48,7 +48,6 @@ export class RecordRoutes {
     if (found === undefined)
       throw new HttpError(404, `"${name}" has no value for this key`, { 'record-missing': 'true' });
     await this.#with.throttle?.('consume', caller).pass(found.value.length);
-    if (found.mayBeOutdated) reply.header('record-may-be-outdated', 'true');
     const place = { 'record-partition': found.log, 'record-offset': String(found.offset) };
     return reply.headers({ ...contentHeaders(found), ...place, 'cache-control': 'no-store' }).send(found.value);
   }

@@ -54,6 +54,4 @@ export interface FoundValue {
   readonly offset: number;
   readonly contentType: string;
   readonly value: Buffer;
-  /** Whether a trim may have removed a newer record of the key. Default: false. */
-  readonly mayBeOutdated?: boolean | undefined;
 }

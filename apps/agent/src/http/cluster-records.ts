@@ -27,8 +27,7 @@ export function clusterRecords(broker: Pick<Broker, 'session'>, clock: Clock): R
         if (found === undefined || record === undefined || isTombstone(record)) return undefined;
         const entry = await session.names.entryOf(found.log);
         const contentType = entry ? contentTypeOf(entry.log) : defaultContentType;
-        const { log, mayBeOutdated } = found;
-        return { log, offset: record.offset, contentType, value: record.value, mayBeOutdated };
+        return { log: found.log, offset: record.offset, contentType, value: record.value };
       } catch (error) {
         const isExhausted = error instanceof ApiError && error.metadata.problem === 'budget';
         throw isExhausted ? new StreamError('too-large', error.message) : streamErrorOf(error);

@@ -27,7 +27,6 @@ export function getCommand(parent: Command, invocation: Invocation): void {
       `
 The node reads the log backwards from its end. The exit status is 1 if the key is missing or deleted, and 4 if --max-bytes was not enough.
 With --json, the output is the record { log, offset, term, timeMs, producerTimeMs, key, headers, value }.
-If a trim may have removed a newer value from a log that has grown, the command warns, and the record has mayBeOutdated.
 
 Examples:
   commitlog get --log customers ada`,
@@ -42,19 +41,12 @@ function get(given: string, options: GetOptions, invocation: Invocation): Promis
     throw new CommandError('usage', `--base64: expected a key such as "YWI=", found "${visible(given)}"`);
   }
   return withRequests(options, invocation, async (client) => {
-    const record = await client.lookup(log, key, { maxBytes, warn: false });
+    const record = await client.lookup(log, key, { maxBytes });
     if (record === undefined) {
       throw new CommandError('key-not-found', `the log "${log}" has no value for the key "${visible(given)}"`);
     }
     const { format, world } = invocation;
-    const { mayBeOutdated } = record;
-    if (mayBeOutdated) {
-      world.err.write(
-        `commitlog: warning: this value from "${record.log}" may be outdated: the log has grown, and a trim or retention may have removed the key's newer record from its new partition\n`,
-      );
-    }
-    if (format !== 'table')
-      return invocation.print({ json: { log: record.log, ...recordJson(record), mayBeOutdated }, text: '' });
+    if (format !== 'table') return invocation.print({ json: { log: record.log, ...recordJson(record) }, text: '' });
     world.out.write((await printerOf(format, { format: 'value', delimiter }, world.out)).records([record]));
   });
 }

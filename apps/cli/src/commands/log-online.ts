@@ -15,7 +15,6 @@ import { facts } from '../presentation/facts.js';
 import { count, moment, range, some } from '../presentation/quantity.js';
 import { numeric, table } from '../presentation/table.js';
 import { withAdmin, withAdminChange } from './cluster.js';
-import { warnOfOutdatedValues } from './outdated-values.js';
 
 interface LogOptions extends ConnectionOptions {
   readonly log?: string;
@@ -161,11 +160,6 @@ async function trim(log: string, options: TrimOptions, invocation: Invocation): 
     );
     if (!dryRun) await awaitChange(confirmName(log, 'log', world, 'trim'), world.interruption(), 'nothing was trimmed');
   }
-  const report = async (start: number, json: object, text: string): Promise<void> => {
-    const mayBeOutdated =
-      start > startBefore ? await warnOfOutdatedValues({ log, before: start }, options, invocation) : [];
-    print({ json: mayBeOutdated.length === 0 ? json : { ...json, mayBeOutdated }, text });
-  };
   if (dryRun) {
     // The same errors as the leader returns.
     if (before > endOffset) throw offsetOutOfRange(before, { start: startBefore, end: Number(endOffset) });
@@ -175,7 +169,7 @@ async function trim(log: string, options: TrimOptions, invocation: Invocation): 
       gone === 0
         ? `nothing would be deleted: the log starts at offset ${count(startBefore)}\n`
         : `up to ${some(gone, 'record')} would be deleted, offsets ${range(startBefore, before - 1)}; batches are only deleted whole\n`;
-    return await report(before, { log, isDryRun: true, startBefore, start: startBefore, wouldRemove: gone }, text);
+    return print({ json: { log, isDryRun: true, startBefore, start: startBefore, wouldRemove: gone }, text });
   }
   // With the id, a late request cannot trim a new log with the same name.
   const request = { log, logId, beforeOffset: BigInt(before) };
@@ -185,7 +179,7 @@ async function trim(log: string, options: TrimOptions, invocation: Invocation): 
   const start = Number(answer.startOffset);
   const removed = Math.max(start - startBefore, 0);
   const text = `deleted ${atMost({ isCompacted })}${some(removed, 'record')}: the log now starts at offset ${count(start)}\n`;
-  await report(start, { log, isDryRun: false, startBefore, start, removed }, text);
+  print({ json: { log, isDryRun: false, startBefore, start, removed }, text });
 }
 
 /** @throws CommandError `usage` if argument and option name different logs */

@@ -122,16 +122,10 @@ it('names the command that ends the wait for a partition which a group has left'
   expect(await waiting).toBe('new\n');
 });
 
-it('warns of the older values that a trim brings back, while they exist', async () => {
+it('finds no older value of a key whose newest record was trimmed', async () => {
   await withMovedKey('cut');
-  const remedy = 'log trim cut/0 --before 2';
-  expect((await run('log trim cut/1 --before 1 --dry-run')).err).toContain(remedy);
-  expect(await jsonOf('log trim cut/1 --before 1')).toMatchObject({ mayBeOutdated: [{ log: 'cut/0', before: 2 }] });
-  expect(await run('get --log cut a')).toMatchObject({ out: 'old\n', err: expect.stringContaining('may be outdated') });
-  expect(await jsonOf('get --log cut a')).toMatchObject({ mayBeOutdated: true });
-  await outOf('produce --log cut --key a', 'newest');
-  for (const command of [remedy, 'log trim cut/1 --before 2'])
-    expect(await run(command)).toMatchObject({ status: 0, err: '' });
+  expect(await run('log trim cut/1 --before 1')).toMatchObject({ status: 0, err: '' });
+  expect(await run('get --log cut a')).toMatchObject({ status: 1, out: '' });
 });
 
 it('finds a key from another partitioner', async () => {

@@ -4,7 +4,7 @@ import { appendTimeOf, isTombstone, records, termOf } from '@commitlog/record';
 import { bufferOf, untilAborted } from '@commitlog/runtime';
 import { askAnyServer } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
-import { aborted, invalidCall, outdatedValues } from '../failures.js';
+import { aborted, invalidCall } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import type { FoundRecord, LookupOptions } from '../public/commitlog.js';
 import { decode } from '../read/log-reading.js';
@@ -17,7 +17,7 @@ export async function lookUpKey<T>(
   scope: LogScope,
   name: string,
   key: Uint8Array | string,
-  { codec, maxBytes, warn = true, signal }: LookupOptions<T> & { readonly codec: Codec<T> },
+  { codec, maxBytes, signal }: LookupOptions<T> & { readonly codec: Codec<T> },
 ): Promise<FoundRecord<T> | undefined> {
   if (typeof key !== 'string' && !(key instanceof Uint8Array)) {
     throw invalidCall(`key: expected text or bytes after the name of the log, got ${inspect(key, { depth: 0 })}`);
@@ -45,8 +45,6 @@ export async function lookUpKey<T>(
   const batch = bufferOf(found.batch);
   const [view] = records(batch);
   if (isTombstone(view!)) return undefined;
-  const { log, mayBeOutdated } = found;
-  if (mayBeOutdated && warn) scope.components.warn?.(outdatedValues(name, '`mayBeOutdated` of the record'));
   const record = decode(view!, { term: termOf(batch), timeMs: appendTimeOf(batch) }, codec);
-  return Object.assign(record, mayBeOutdated ? { log, mayBeOutdated } : { log });
+  return Object.assign(record, { log: found.log });
 }

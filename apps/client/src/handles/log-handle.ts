@@ -336,10 +336,10 @@ export class LogHandle<T> implements Commitlog<T> {
     requireCodec(codec, 'encode', 'decode');
     requireOffset('maxBytes', maxBytes);
     const logs = new ConnectedLogs(named(name), first);
-    const { clock, random, warn } = components;
+    const { clock, random } = components;
     const table = new LogTable(
       { name, codec, maxBytes, deadlineMs: init.deadlineMs },
-      { logs, clock, random, warn, handOut: (write) => first.handOut(write) },
+      { logs, clock, random, handOut: (write) => first.handOut(write) },
     );
     await table.load(signal);
     return table;

@@ -36,17 +36,11 @@ export interface LookupOptions<T> {
   readonly codec?: Codec<T> | undefined;
   /** How much of a partition the server may read. At most 4 GiB. Default: 256 MiB. */
   readonly maxBytes?: number | undefined;
-  /** Whether a record with `mayBeOutdated` also causes a process warning. Default: true. */
-  readonly warn?: boolean | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
 /** A record, and the name of its log or partition. */
-export type FoundRecord<T> = LogRecord<T> & {
-  readonly log: string;
-  /** The log has grown, and a trim or retention may have removed a newer record of the key. */
-  readonly mayBeOutdated?: true;
-};
+export type FoundRecord<T> = LogRecord<T> & { readonly log: string };
 
 /** Options of {@link Commitlog.delete}. */
 export type DeleteOptions = Omit<AppendOptions, 'key'>;

@@ -148,7 +148,7 @@ export const optionTables: { readonly [Name in Call]: TableOf<OptionsByCall[Name
     endsAtStableEnd: 'hidden',
   },
   get: { signal: 'signal', forkSource: 'flag', logId: 'value' },
-  lookup: { codec: 'value', maxBytes: 'value', warn: 'flag', signal: 'signal' },
+  lookup: { codec: 'value', maxBytes: 'value', signal: 'signal' },
   partitioned: partitionedSettings,
   'partitioned.read': { ...anyRead, offsets: 'value', lineages: 'value' },
   consumer: {

@@ -138,15 +138,7 @@ export class LogRecord<T> implements Appended {
   }
 }
 
-const placeFields: ReadonlySet<string> = new Set([
-  'offset',
-  'partition',
-  'term',
-  'timeMs',
-  'log',
-  'mayBeOutdated',
-  'ack',
-]);
+const placeFields: ReadonlySet<string> = new Set(['offset', 'partition', 'term', 'timeMs', 'log', 'ack']);
 
 /** Whether a field only says where a record was read, in a copy such as `{ ...record, value }`. */
 export function isPlaceField(copy: object, name: string): boolean {

@@ -49,12 +49,6 @@ export interface Table<T> extends Iterable<[string, T]> {
   entries(): IterableIterator<[string, T]>;
 
   /**
-   * Whether a trim or retention may have removed a newer record of the key before the table could
-   * read it. That happens only in a log that has grown, and also causes a process warning.
-   */
-  mayBeOutdated(key: Uint8Array | string | undefined): boolean;
-
-  /**
    * Appends a record to the log, or to the partition of the key. Resolves when the table has read
    * it, so the next `get` returns this value or a newer one.
    *

@@ -48,7 +48,7 @@ export class Generations {
   /** Resolves when the batch at this offset may be applied, or after an abort and {@link wake}. */
   async turnOf(partition: number, offset: number, signal: AbortSignal): Promise<void> {
     this.reached(partition, offset);
-    while (this.#generationOf({ partition, offset }) > this.#finished && !signal.aborted) await this.#changes.next();
+    while (this.generationOf({ partition, offset }) > this.#finished && !signal.aborted) await this.#changes.next();
   }
 
   wake(): void {
@@ -66,11 +66,11 @@ export class Generations {
     record: RecordPlace,
     rowIn: (partition: number) => RecordPlace | undefined,
   ): readonly RecordPlace[] {
-    const generation = this.#generationOf(record);
+    const generation = this.generationOf(record);
     const homes = generation === 0 ? [] : this.homesOf(key);
     if (homes[generation] !== record.partition) return [];
     const rows = homes.slice(0, generation).flatMap((home) => rowIn(home) ?? []);
-    return rows.filter((row) => this.#generationOf(row) < generation);
+    return rows.filter((row) => this.generationOf(row) < generation);
   }
 
   /** Where the newer records of a row's key begin in other partitions. */
@@ -78,7 +78,7 @@ export class Generations {
     return this.hasGrown ? laterPlacesOf(key, row, this.#layout!) : [];
   }
 
-  #generationOf(place: RecordPlace): number {
+  generationOf(place: RecordPlace): number {
     return generationOf(place, this.#layout!);
   }
 

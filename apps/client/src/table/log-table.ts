@@ -3,7 +3,7 @@ import { inspect } from 'node:util';
 import type { RecordInput } from '@commitlog/record';
 import { Backoff, type Clock, type Random, sleep } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
-import { aborted, closed, invalidCall, outdatedValues, thrownMessage } from '../failures.js';
+import { aborted, closed, invalidCall, thrownMessage } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import { requireOptions } from '../public/options.js';
 import { localCopyOf, recordOf, tombstoneOf } from '../public/record.js';
@@ -27,7 +27,6 @@ export interface LogTableComponents {
   readonly logs: TableLogs;
   readonly clock: Clock;
   readonly random: Random;
-  readonly warn?: ((problem: CommitlogError) => void) | undefined;
   /** Makes the promise that the program gets for a write. Default: that of the write itself. */
   readonly handOut?: (write: Promise<void>) => Promise<void>;
 }
@@ -92,10 +91,6 @@ export class LogTable<T> implements Table<T> {
   has(key: Uint8Array | string | undefined): boolean {
     const rows = this.#rows;
     return key !== undefined && rows.has(textOf(key));
-  }
-
-  mayBeOutdated(key: Uint8Array | string | undefined): boolean {
-    return this.has(key) && this.#shown!.mayBeOutdated(textOf(key));
   }
 
   keys(): IterableIterator<string> {
@@ -183,7 +178,6 @@ export class LogTable<T> implements Table<T> {
         ...{ clock, random },
         onChange: (change) => this.#report(change),
         onProgress: () => this.#progressed(source),
-        onDoubt: () => this.#with.warn?.(outdatedValues(this.name, '`mayBeOutdated(key)` of the table')),
         onOutdated: () => void this.#loadAgain(),
         onError: (error) => {
           // After other errors, a partition that is shown tries again by itself.

@@ -26,8 +26,8 @@ export interface TablePartitionComponents {
   readonly afterRecord: (key: string, record: RecordView) => void;
   /** Only after a growth: all partitions must load again, as they replace each other's rows. */
   readonly onOutdated: () => void;
-  /** Only after a growth: a trim has removed unread records, all of them before this offset. */
-  readonly onMissed: (offset: number) => void;
+  /** Only after a growth: a trim has removed the records before this offset. */
+  readonly onTrimmed: (offset: number) => void;
   /** The row of a key in `rows` has changed. */
   readonly onChange: (key: string) => void;
   /** A batch was read, or the partition has caught up. @param addedBytes may be negative */
@@ -215,7 +215,7 @@ export class TablePartition {
     const fold = this.#fold;
     if (trimmedOffset <= fold.trimmedOffset) return;
     fold.trimmedOffset = trimmedOffset;
-    if (this.#with.generations.hasGrown && trimmedOffset > (fold.next.offset ?? 0)) this.#with.onMissed(trimmedOffset);
+    if (this.#with.generations.hasGrown) this.#with.onTrimmed(trimmedOffset);
     for (const [key, { offset }] of fold.rows) if (offset < trimmedOffset) this.#put(key, undefined);
   }
 

@@ -1,4 +1,4 @@
-import { countsOf } from '@commitlog/api/client';
+import { countsOf, type RecordPlace } from '@commitlog/api/client';
 import { isLocalTombstone, isTombstone, type RecordView } from '@commitlog/record';
 import type { CommitlogError } from '../errors.js';
 import type { RowChange } from './change-feed.js';
@@ -24,8 +24,6 @@ export interface TableSourceComponents
   readonly onChange: (change: RowChange) => void;
   /** A batch was read, or a partition has caught up. */
   readonly onProgress: () => void;
-  /** A row is shown for which `mayBeOutdated` is true. */
-  readonly onDoubt: () => void;
 }
 
 /** The content of a table from one log or partitioned log. A new log with its name gets another. */
@@ -41,9 +39,9 @@ export class TableSource {
   readonly #stop = new AbortController();
   readonly #with: TableSourceComponents;
   readonly #tombstones = new Tombstones();
-  /** By partition: a trim has removed records before this offset that the table has not read. */
-  readonly #missedOffsets: number[] = [];
-  /** Whether the shown rows were not yet compared with these offsets. */
+  /** By partition: a trim has removed the records before `offset`, the last of `generation`. */
+  readonly #trims: { readonly offset: number; readonly generation: number }[] = [];
+  /** Whether a trim has reached another generation since the rows were compared with the trims. */
   #mustCheckRows = false;
 
   constructor(limits: TableLimits, logs: OpenLogs, components: TableSourceComponents) {
@@ -67,13 +65,6 @@ export class TableSource {
     const rows = this.shown?.allOf(key) ?? [];
     const isHidden = rows.some((row) => row.partition === own && this.#tombstones.hides(key, row));
     return [...rows, ...(isHidden ? [this.#tombstones.get(key)!] : [])].map(({ partition }) => partition);
-  }
-
-  /** See `Table.mayBeOutdated`. */
-  mayBeOutdated(key: string): boolean {
-    const row = this.shown?.byKey.get(key);
-    const later = row === undefined ? [] : this.generations.laterPlacesOf(bytesOfKey(key)!, row);
-    return later.some(({ partition, offset }) => (this.#missedOffsets[partition] ?? 0) > offset);
   }
 
   start(): void {
@@ -117,10 +108,7 @@ export class TableSource {
         beforeRecord: (key, record, timeMs) =>
           this.#noteTombstone(key, record, { partition: index, offset: record.offset, timeMs }),
         afterRecord: (key, record) => this.#replace(key, record, index),
-        onMissed: (offset) => {
-          this.#missedOffsets[index] = offset;
-          this.#mustCheckRows = true;
-        },
+        onTrimmed: (offset) => this.#noteTrim(index, offset),
         onChange: (key) => this.#changed(key, index),
         onProgress: (addedBytes) => this.#progressed(addedBytes),
       });
@@ -163,6 +151,23 @@ export class TableSource {
       if (this.#tombstones.hides(key, row)) this.bytes -= this.partitions[row.partition]!.drop(key);
   }
 
+  #noteTrim(partition: number, offset: number): void {
+    const generation = this.generations.generationOf({ partition, offset: offset - 1 });
+    this.#mustCheckRows ||= generation > (this.#trims[partition]?.generation ?? 0);
+    this.#trims[partition] = { offset, generation };
+  }
+
+  /** A trim may have removed newer records of these rows' keys from their later partitions. */
+  #dropBeforeTrims(): void {
+    this.#mustCheckRows = false;
+    const isTrimmed = ({ partition, offset }: RecordPlace): boolean => (this.#trims[partition]?.offset ?? 0) > offset;
+    for (const partition of this.partitions) {
+      for (const [key, row] of partition.rows) {
+        if (this.generations.laterPlacesOf(bytesOfKey(key)!, row).some(isTrimmed)) this.bytes -= partition.drop(key);
+      }
+    }
+  }
+
   #changed(key: string, partition: number): void {
     if (this.shown === undefined) return;
     const previous = this.shown.byKey.get(key);
@@ -172,12 +177,9 @@ export class TableSource {
   #progressed(addedBytes: number): void {
     this.bytes += addedBytes;
     this.#tombstones.limit(this.#limits.spareBytes, (key) => this.#dropHidden(key));
-    if (this.shown === undefined && this.partitions.every(({ isLoaded }) => isLoaded)) {
-      this.shown = new ShownRows(this.partitions, this.#tombstones);
-    }
-    if (this.shown !== undefined && this.#mustCheckRows) {
-      this.#mustCheckRows = false;
-      if ([...this.shown.byKey.keys()].some((key) => this.mayBeOutdated(key))) this.#with.onDoubt();
+    if (this.shown !== undefined || this.partitions.every(({ isLoaded }) => isLoaded)) {
+      if (this.#mustCheckRows) this.#dropBeforeTrims();
+      this.shown ??= new ShownRows(this.partitions, this.#tombstones);
     }
     this.#with.onProgress();
   }

@@ -226,30 +226,26 @@ test.each([4, 3])('a table follows a growth from 2 to %i partitions, also with d
   expect(new Map(await (await newClient()).table(name))).toEqual(expected);
 });
 
-test('lookups and tables say so if a trim may have removed the newer record of a key', async () => {
-  const warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warnings.mockRestore());
+test('no lookup or table returns the value that a trimmed record has replaced', async () => {
   const client = await newClient();
   const log = await client.partitioned('trimmed', 1);
-  await log.appendBatch([staying, moving].map((key) => ({ key, value: 'old' })));
+  const resting = keys.find((key) => key !== moving && homeOf(key, 2) === 1)!;
+  await log.appendBatch([staying, moving, resting].map((key) => ({ key, value: 'old' })));
   await grow('trimmed', 2);
   const running = await client.table('trimmed');
-  const doubtsOf = async (key: string, table = running) => [
-    (await client.lookup('trimmed', key))!.mayBeOutdated,
-    table.mayBeOutdated(key),
-  ];
-  expect(await doubtsOf(moving)).toEqual([undefined, false]);
+  const expectValues = async (expected: Record<string, string>): Promise<void> => {
+    for (const key of [staying, moving, resting])
+      expect((await client.lookup('trimmed', key))?.value).toBe(expected[key]);
+    await using loaded = await client.table('trimmed');
+    expect(Object.fromEntries(loaded)).toEqual(expected);
+    await expect.poll(() => Object.fromEntries(running), patience).toEqual(expected);
+  };
   await running.set(moving, 'new');
+  await expectValues({ [staying]: 'old', [moving]: 'new', [resting]: 'old' });
   await admin.logs.trim('trimmed/1', { before: 1 });
-  await expect.poll(() => running.has(moving), patience).toBe(false);
-  expect(warnings).not.toHaveBeenCalled();
-
-  const loaded = await client.table('trimmed');
-  expect(await doubtsOf(moving, loaded)).toEqual([true, true]);
-  expect(await doubtsOf(staying, loaded)).toEqual([undefined, false]);
-  expect(JSON.stringify(warnings.mock.calls)).toMatch(/outdated.*of the table.*outdated.*of the record/);
-  await loaded.set(moving, 'newest');
-  expect(await doubtsOf(moving, loaded)).toEqual([undefined, false]);
+  await expectValues({ [staying]: 'old' });
+  await running.set(moving, 'newest');
+  await expectValues({ [staying]: 'old', [moving]: 'newest' });
 });
 
 test('a lookup finds the last value from any partitioner, and no deleted one', async () => {

@@ -454,7 +454,7 @@ test.each([
 ])('takes the key %j as bytes', async (text, key) => {
   const table = await new World(new ModelLog()).load();
   await table.set(key, '1');
-  expect([table.get(text), table.get(key), table.has(key), table.mayBeOutdated(key)]).toEqual(['1', '1', true, false]);
+  expect([table.get(text), table.get(key), table.has(key)]).toEqual(['1', '1', true]);
   await table.delete(key);
   expect(table.size).toBe(0);
 });

@@ -142,8 +142,6 @@ export interface FoundKey {
   readonly log: string;
   /** An uncompressed batch with only this record, which may be a tombstone. */
   readonly batch: Buffer;
-  /** Whether a trim may have removed a newer record from another partition. Default: false. */
-  readonly mayBeOutdated?: boolean;
 }
 
 /** A search of one partition for keys whose hash selects another partition. */

@@ -59,7 +59,7 @@ export class PartitionedLookup {
     await this.#searchAll(homes);
     if (this.#newest === undefined) return undefined;
     const { found, isDeletion } = this.#newest;
-    return !isDeletion && (await this.#mayBeOutdated(found)) ? { ...found, mayBeOutdated: true } : found;
+    return !isDeletion && (await this.#isBeforeTrim(found)) ? undefined : found;
   }
 
   async #searchAll(homes: readonly string[]): Promise<void> {
@@ -104,8 +104,11 @@ export class PartitionedLookup {
     if (this.#newest === undefined || replaces(candidate, this.#newest)) this.#newest = candidate;
   }
 
-  /** Call this after the search, so that it sees every trim that the search has seen. */
-  async #mayBeOutdated(found: FoundKey): Promise<boolean> {
+  /**
+   * Whether a trim may have removed a newer record of the key from a later partition. Call this
+   * after the search, so that it sees every trim that the search has seen.
+   */
+  async #isBeforeTrim(found: FoundKey): Promise<boolean> {
     if (this.#log.partitioned!.earlierCounts === undefined) return false;
     const { reader, caller } = this.#with;
     const place = this.#placeOf(found);

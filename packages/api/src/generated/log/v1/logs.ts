@@ -510,11 +510,6 @@ export interface FoundKey {
   log: string;
   /** An uncompressed batch with only this record, which may be a tombstone. */
   batch: Uint8Array;
-  /**
-   * The log has grown, and a trim or retention may have removed a newer record of the key from
-   * another partition.
-   */
-  mayBeOutdated?: boolean | undefined;
 }
 
 export interface CompactLogRequest {
@@ -4328,7 +4323,7 @@ export const FindKeyResponse: MessageFns<FindKeyResponse> = {
 };
 
 function createBaseFoundKey(): FoundKey {
-  return { log: "", batch: new Uint8Array(0), mayBeOutdated: undefined };
+  return { log: "", batch: new Uint8Array(0) };
 }
 
 export const FoundKey: MessageFns<FoundKey> = {
@@ -4338,9 +4333,6 @@ export const FoundKey: MessageFns<FoundKey> = {
     }
     if (message.batch.length !== 0) {
       writer.uint32(90).bytes(message.batch);
-    }
-    if (message.mayBeOutdated !== undefined) {
-      writer.uint32(96).bool(message.mayBeOutdated);
     }
     return writer;
   },
@@ -4374,14 +4366,6 @@ export const FoundKey: MessageFns<FoundKey> = {
             message.batch = reader.bytes();
             continue;
           }
-          case 12: {
-            if (tag !== 96) {
-              break;
-            }
-
-            message.mayBeOutdated = reader.bool();
-            continue;
-          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4401,7 +4385,6 @@ export const FoundKey: MessageFns<FoundKey> = {
     const message = createBaseFoundKey();
     message.log = object.log ?? "";
     message.batch = object.batch ?? new Uint8Array(0);
-    message.mayBeOutdated = object.mayBeOutdated ?? undefined;
     return message;
   },
 };
