@@ -14,7 +14,7 @@ export async function backups(world: World): Promise<Part> {
   const client = await world.connect();
   const backUp = async (): Promise<boolean> => {
     const promises = logs.map((log) => log.beginBackup());
-    const hasSucceeded = await operator.command(['backup', place, '--keep-within', '1m']);
+    const hasSucceeded = await operator.command(['backup', place, '--keep-within', '1min']);
     if (hasSucceeded) for (const keep of promises) keep();
     return hasSucceeded;
   };
