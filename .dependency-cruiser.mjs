@@ -216,6 +216,8 @@ export default {
     // Types are dependencies too: a layer that knows another's types knows that layer.
     tsPreCompilationDeps: true,
     skipAnalysisNotInRules: true,
+    // It exists only as `node:ffi`, and the prefix is removed before the lookup.
+    builtInModules: { add: ['ffi'] },
     doNotFollow: { path: '(^|/)node_modules/' },
     exclude: { path: '^(packages|apps)/[^/]+/(dist|coverage)/' },
     enhancedResolveOptions: {
