@@ -178,7 +178,7 @@ it('a read that has ended leaves no listener and no periodic check', async () =>
 it('a live read continues on another node when the replica on this one stalls', async () => {
   const member = { leader: null, appliedIndex: 1, status: { leader: null } };
   const { first, seen } = await startRead('follow', (clock) => ({
-    ...{ member, readMember: member, endOffset: 6 },
+    ...{ member, readMember: member, endOffset: 6, blockerOf: () => undefined },
     async *read({ signal }: { readonly signal: AbortSignal }) {
       yield { bytes: responseOf(5, ['a']).batches, nextOffset: 6 };
       clock.advance(3000);

@@ -36,9 +36,7 @@ it('keeps the protocol number until the command, and says so', async () => {
   const { out } = await run('cluster status');
   expect(out).toMatch(/The upgrade waits for `commitlog cluster finalize --servers \S+ --insecure`\./);
   expect(out).toMatch(/protocol +16\n +upgrade +to protocol \d+; .* manual on n3\n +waiting +journal, /);
-  expect((await run('group retry billing --log orders --offset 0')).err).toContain(
-    '`commitlog cluster finalize --servers ',
-  );
+  expect((await run('quota set append importer 50MB')).err).toContain('`commitlog cluster finalize --servers ');
 
   await cluster.stopNode('n3');
   expect(await run('cluster finalize')).toMatchObject({
