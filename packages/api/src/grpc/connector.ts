@@ -1,4 +1,4 @@
-import type { ClientHttp2Session } from 'node:http2';
+import { type ClientHttp2Session, type ClientHttp2Stream, constants } from 'node:http2';
 import type { Socket } from 'node:net';
 import { type Client, experimental } from '@grpc/grpc-js';
 import { nameNoAddress } from './client-tls.js';
@@ -171,6 +171,7 @@ function watch(address: string, transport: Transport, init: BoundsInit): void {
   const { session, activeCalls } = transport;
   const { socket } = session;
   const close = (): void => transport.handleDisconnect();
+  closeWhenRefusing(session, close);
   const stopWatching = closeWhenSilent(init, {
     expectsData: () => !session.destroyed && (activeCalls.size > 0 || init.isAwaited(address)),
     bytesRead: () => (session.destroyed ? 0 : socket.bytesRead),
@@ -178,4 +179,17 @@ function watch(address: string, transport: Transport, init: BoundsInit): void {
     close,
   });
   session.once('close', stopWatching).once('close', init.onConnected(address, close));
+}
+
+/**
+ * Either side of HTTP/2 refuses streams with `ENHANCE_YOUR_CALM` once the memory that it counts for
+ * the connection is used up. A leak in that count makes this permanent, so later calls need a new
+ * connection.
+ */
+function closeWhenRefusing(session: ClientHttp2Session, close: () => void): void {
+  const request = session.request.bind(session);
+  function onClose(this: ClientHttp2Stream): void {
+    if (this.rstCode === constants.NGHTTP2_ENHANCE_YOUR_CALM) close();
+  }
+  session.request = (headers, options) => request(headers, options).once('close', onClose);
 }

@@ -1,5 +1,6 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
+import { constants, createServer as createHttp2Server } from 'node:http2';
 import { connect, createServer, type Socket } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { hasLoopbackRange } from '../../../../scripts/test-setup/loopback.mjs';
@@ -91,6 +92,25 @@ it.each(['without', 'with'])('replaces a connection that has become silent, %s T
   expect(failure.code).toBe('UNAVAILABLE');
   expect(await log.produce(produceRequest('three'))).toBeDefined();
   expect(relay.connections).toBe(2);
+});
+
+it('replaces a connection that refuses every call', async () => {
+  let connections = 0;
+  const server = createHttp2Server().on('session', (session) => {
+    const isExhausted = ++connections === 1;
+    onTestFinished(() => session.destroy());
+    session.on('stream', (stream) => {
+      stream.on('error', () => {});
+      if (isExhausted) stream.close(constants.NGHTTP2_ENHANCE_YOUR_CALM);
+      else stream.respond({ 'content-type': 'application/grpc', 'grpc-status': 12 }, { endStream: true });
+    });
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  const log = logClient(`127.0.0.1:${(server.address() as { port: number }).port}`);
+  expect(await failureOf(log.produce(produceRequest('one')))).toMatchObject({ code: 'UNAVAILABLE' });
+  expect(await failureOf(log.produce(produceRequest('two')))).toMatchObject({ code: 'UNIMPLEMENTED' });
+  expect(connections).toBe(2);
 });
 
 it('keeps a silent connection for the grace that a busy server gets', async () => {
