@@ -26,6 +26,7 @@ class RecordedSpan {
 
   spanContext = () => ({ traceId: this.traceId, spanId: this.spanId, traceFlags: 1 });
   setAttribute = (key: string, value: string) => Object.assign(this.options.attributes!, { [key]: value });
+  setAttributes = (attributes: object) => Object.assign(this.options.attributes!, attributes);
   setStatus = () => {};
   addEvent = () => {};
   end = () => Object.assign(this, { hasEnded: true });
@@ -76,6 +77,14 @@ test('the trace of each request has its own append, and nothing of others', asyn
   for (const each of requests) expect(namesIn(each)).toEqual(['request', 'append orders']);
   expect(spans.filter(({ name, hasEnded }) => name === 'append orders' && hasEnded)).toHaveLength(201);
   expect((await log.get(0)).headers).toEqual([]);
+});
+
+test("a call's span names the server that has answered", async () => {
+  const { client } = await open('described', false);
+  const { traceId } = await request(() => client.logs.describe('described'));
+  const call = spans.find((span) => span.traceId === traceId && span.options.kind === SpanKind.CLIENT);
+  const { 'server.address': host, 'server.port': port } = call!.options.attributes!;
+  expect([`${host as string}:${port as number}`]).toEqual(cluster.addresses);
 });
 
 test('each attempt runs in a linked span, whose context its results carry', async () => {

@@ -111,7 +111,7 @@ async function unary(
       unlink();
       if (error === null) resolve(response);
       else reject(errorOf(error, settings.signal));
-      end(observation, error);
+      end(observation, error, addressOf(call, caller));
     };
     const call = observation.run(() =>
       caller.grpc.makeUnaryRequest(path, same, decoder(method, observation), bytes, metadata, options, answered),
@@ -134,7 +134,7 @@ function serverStream(
     caller.grpc.makeServerStreamRequest(path, same, decoder(method, observation), bytes, metadata, options),
   );
   observation.messagesSent += 1;
-  return responsesOf(call, observation, settings);
+  return responsesOf(call, caller, observation, settings);
 }
 
 function duplex(
@@ -159,6 +159,7 @@ function framedDuplex(
 ): Duplex<unknown, unknown> {
   const { signal } = settings;
   const { metadata, observation } = begin(caller, path, 'framed', settings);
+  observation.serverAddress = settings.framedTo;
   const call = connection.open(path, metadata, (error) => {
     unlink();
     requests.close(error ?? endedByServer());
@@ -183,7 +184,7 @@ function grpcDuplex(
     caller.grpc.makeBidiStreamRequest<Buffer, unknown>(path, same, decoder(method, observation), metadata, options),
   );
   const requests = new Outgoing<unknown>(call, method.requestType);
-  const responses = responsesOf(call, observation, settings, (reason) => requests.close(reason));
+  const responses = responsesOf(call, caller, observation, settings, (reason) => requests.close(reason));
   return duplexOf(requests, responses, observation);
 }
 
@@ -209,6 +210,7 @@ type ResponseStream = ClientReadableStream<unknown> | ClientDuplexStream<Buffer,
 
 function responsesOf(
   call: ResponseStream,
+  caller: Caller,
   observation: Observation,
   { signal }: CallSettings,
   onOver: (reason: ApiError) => void = () => {},
@@ -222,7 +224,7 @@ function responsesOf(
     unlink();
     if (status.code !== 0) failure ??= errorOf(status, signal);
     onOver(failure ?? endedByServer());
-    end(observation, status.code === 0 ? null : status);
+    end(observation, status.code === 0 ? null : status, addressOf(call, caller));
   });
   const unlink = linkSignal(signal, call);
   const received = once(async function* () {
@@ -263,7 +265,14 @@ function begin(caller: Caller, method: string, kind: 'unary' | 'stream' | 'frame
   return { metadata, options, observation };
 }
 
-function end(observation: Observation, failed: { code: number; details: string; metadata: Metadata } | null): void {
+/** grpc-js names the channel's target for a call that has not reached a server. */
+function addressOf(call: { getPeer(): string }, { grpc }: Caller): string | undefined {
+  const peer = call.getPeer();
+  return peer === 'unknown' || peer === grpc.getChannel().getTarget() ? undefined : peer;
+}
+
+function end(observation: Observation, failed: Trailer | null, serverAddress: string | undefined): void {
+  observation.serverAddress = serverAddress;
   if (failed === null) observation.end('OK', undefined);
   else observation.end(grpcCodeName(failed.code), fromTrailer(failed));
 }
@@ -288,6 +297,10 @@ function reworded(cause: ApiError): ApiError {
     const address = /remote_addr=([^,]+)/.exec(message)?.[1];
     const from = address === undefined ? '' : ` from ${address}`;
     return new ApiError(code, `no response${from} before the deadline`, { cause });
+  }
+  // A limit of ours has details. This is the text of grpc-js for `ENHANCE_YOUR_CALM`.
+  if (code === 'RESOURCE_EXHAUSTED' && message === 'Bandwidth exhausted or memory limit exceeded') {
+    return new ApiError('UNAVAILABLE', 'the connection has refused the call, and is replaced', { cause });
   }
   if (emptyNote.test(message)) return new ApiError(code, message.replace(emptyNote, ''), { cause });
   return cause;

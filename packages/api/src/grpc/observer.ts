@@ -24,6 +24,8 @@ export interface CallOutcome {
   readonly error?: ApiError | undefined;
   /** At a server: the caller. Absent if it was not authenticated. */
   readonly principal?: Principal | undefined;
+  /** At a client: the address and port that the call went to. Absent if it had no connection. */
+  readonly serverAddress?: string | undefined;
   readonly durationMs: number;
   readonly messagesSent: number;
   readonly messagesReceived: number;
@@ -53,6 +55,7 @@ export class Observation {
   messagesSent = 0;
   messagesReceived = 0;
   principal: Principal | undefined;
+  serverAddress: string | undefined;
 
   /** @param onDefect receives exceptions of observers at the end of the call */
   constructor(observers: readonly CallObserver[], call: CallStart, onDefect: (error: unknown) => void) {
@@ -72,11 +75,11 @@ export class Observation {
   end(code: GrpcCodeName, error: ApiError | undefined): void {
     if (this.#isOver) return;
     this.#isOver = true;
-    const { principal, messagesSent, messagesReceived } = this;
+    const { principal, serverAddress, messagesSent, messagesReceived } = this;
     const durationMs = performance.now() - this.#startMs;
     for (const observed of this.#observed) {
       try {
-        observed.ended({ code, error, principal, durationMs, messagesSent, messagesReceived });
+        observed.ended({ code, error, principal, serverAddress, durationMs, messagesSent, messagesReceived });
       } catch (thrown) {
         this.#onDefect(thrown);
       }

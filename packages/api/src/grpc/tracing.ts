@@ -42,7 +42,7 @@ export function tracing(): CallObserver {
     const attributes = {
       'rpc.system.name': 'grpc',
       'rpc.method': method,
-      ...addressOf(isServer ? 'client' : 'server', peer),
+      ...(isServer && addressOf('client', peer)),
       // Names from conventions before 1.38, for existing dashboards.
       'rpc.system': 'grpc',
       'rpc.service': method.split('/')[0]!,
@@ -53,7 +53,9 @@ export function tracing(): CallObserver {
     if (!isServer) propagation.inject(within, metadata, setter);
     return {
       run: (work) => context.with(within, work),
-      ended({ code, error }) {
+      ended({ code, error, serverAddress }) {
+        // A channel's target may stand for many servers, one of which is chosen after the start.
+        if (serverAddress !== undefined) span.setAttributes(addressOf('server', serverAddress));
         span.setAttribute('rpc.response.status_code', code);
         span.setAttribute('rpc.grpc.status_code', grpcCodes[code]);
         if (error !== undefined) span.setAttribute('commitlog.error.code', error.reason);

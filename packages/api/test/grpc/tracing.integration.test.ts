@@ -35,6 +35,7 @@ function registerTelemetry({ context, propagation, ROOT_CONTEXT, trace }: Api): 
     const span = {
       spanContext: () => ({ traceId: 'a'.repeat(32), spanId: id, traceFlags: 1 }),
       setAttribute: (key: string, value: unknown) => void Object.assign(attributes, { [key]: value }),
+      setAttributes: (more: object) => void Object.assign(attributes, more),
       setStatus: (status: unknown) => void Object.assign(recorded, { status }),
       end: () => void Object.assign(recorded, { hasEnded: true }),
     };
