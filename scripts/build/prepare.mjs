@@ -93,6 +93,7 @@ async function buildPrograms() {
     platform: 'node',
     target: 'node26',
     alias: sources,
+    inject: ['scripts/build/real-timers.mjs'],
     // grpc-js needs the last one only for services that this package does not use.
     external: [...Object.keys(dependencies), '@grpc/proto-loader'],
     loader: { '.txt': 'copy', '.conf': 'copy', '.csv': 'copy' },
@@ -263,6 +264,7 @@ function isUpToDate(built) {
     'package.json',
     'pnpm-lock.yaml',
     'scripts/build/prepare.mjs',
+    'scripts/build/real-timers.mjs',
     'scripts/build/viewers.mjs',
     'scripts/build/third-party-licenses.txt',
   ].map((path) => join(root, path));

@@ -45,6 +45,22 @@ test('runs a worker', async () => {
 }, 120_000);
 `;
 
+const fakeTimersTest = `
+import { connect, text } from 'commitlog';
+import { createTestCluster } from 'commitlog/testing';
+import { expect, test, vi } from 'vitest';
+
+test('runs a worker under fake timers', async () => {
+  vi.useFakeTimers();
+  await using cluster = await createTestCluster({ nodes: 1 });
+  await using client = await connect({ servers: cluster.addresses, insecure: true, codec: text() });
+  await client.logs.create('orders');
+  await client.log('orders').append('tea');
+  await using worker = client.consumer({ group: 'kitchen', logs: 'orders' });
+  expect(await new Promise((resolve, reject) => worker.run(resolve).catch(reject))).toMatchObject({ value: 'tea' });
+}, 120_000);
+`;
+
 /**
  * Requires the package in Jest with default settings.
  *
@@ -60,7 +76,8 @@ export function checkJest(installed) {
 }
 
 /**
- * Runs the first example of docs/kafka.md, an ES module, with Vitest and with Jest.
+ * Runs the first example of docs/kafka.md, an ES module, with Vitest and with Jest, and a test with
+ * fake timers.
  *
  * @param {string} installed the folder of the installed package
  * @returns {string} that folder
@@ -70,9 +87,10 @@ export function checkTestRunners(installed) {
   assert(example !== undefined, 'expected an example in docs/kafka.md');
   const folder = makeFolder('testRunners', { 'package.json': '{}', 'orders.test.mjs': example });
   run(folder, 'npm', 'install', tarball(), 'kafkajs@2.2.4', 'vitest@5.1.2', jest);
+  writeFileSync(join(folder, 'timers.test.mjs'), fakeTimersTest);
   run(folder, 'npx', 'vitest', 'run');
 
   writeFileSync(join(folder, 'orders.test.mjs'), example.replace("'vitest'", "'@jest/globals'"));
-  run(folder, 'env', 'NODE_OPTIONS=--experimental-vm-modules', 'npx', 'jest');
+  run(folder, 'env', 'NODE_OPTIONS=--experimental-vm-modules', 'npx', 'jest', 'orders');
   return installed;
 }

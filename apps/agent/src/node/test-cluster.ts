@@ -72,6 +72,7 @@ export async function createTestCluster({
   logger = silent,
   timeoutMs = timeoutMsDefault,
 }: TestClusterInit = {}): Promise<TestCluster> {
+  requireRealTimers();
   const directory = await mkdtemp(join(tmpdir(), 'commitlog-cluster-'));
   const agents = new Map<string, Agent>();
   const ports = new Map<string, number>();
@@ -220,4 +221,10 @@ function votersOf(group: Group | undefined): number {
   if (group === undefined) return 0;
   const { voters, outgoing } = group.member.status.configuration.configuration;
   return outgoing.length > 0 ? 0 : voters.length;
+}
+
+/** Vitest and Jest both mark their fake functions with `clock`. */
+function requireRealTimers(): void {
+  if (!('clock' in setTimeout)) return;
+  throw new Error('a test cluster cannot run on fake timers: import commitlog before you call useFakeTimers()');
 }
