@@ -19,7 +19,7 @@ export type WaitReason =
 const explanations: Readonly<Record<WaitReason, string>> = {
   retry: 'a failed record is not due for its next attempt yet',
   postponed: 'the handler has postponed a record with retryLater',
-  delay: 'its next record is younger than delayMs',
+  delay: "its next record is younger than the consumer's delay",
   paused: 'the program has paused it',
   unfinished: 'it has the maximum number of unfinished keys or records (concurrency.unfinished)',
   'unsaved-progress': 'the cluster has not saved its progress',

@@ -1,18 +1,22 @@
-import type { GroupDetails, GroupLogDescription, GroupSummary, MovedCursor } from '@commitlog/client';
+import type { GroupSummary, MovedCursor } from '@commitlog/client';
 import { shellWord } from '@commitlog/runtime/internal';
 import type { Command } from 'commander';
 import { confirmName } from '../confirmation.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
-import { statusText } from '../groups/log-status.js';
+import { printDetails } from '../groups/details.js';
 import { replay } from '../groups/replay.js';
 import { warnOfPendingLetters } from '../groups/reset-warning.js';
 import type { Invocation } from '../invocation.js';
 import { listOf, nonEmpty } from '../kinds.js';
 import { withChange, withClient, withRequests } from '../log-client.js';
-import { count, delay, moment, some } from '../presentation/quantity.js';
+import { count, moment, some } from '../presentation/quantity.js';
 import { numeric, table } from '../presentation/table.js';
 import { type Place, place, readFrom } from '../records/place.js';
 import { jobCommands } from './group-jobs.js';
+
+interface DescribeOptions extends ConnectionOptions {
+  readonly all?: boolean;
+}
 
 interface ResetOptions extends ConnectionOptions {
   readonly to: Place;
@@ -47,8 +51,11 @@ export function groupCommands(parent: Command, invocation: Invocation): void {
   withConnection(group.command('describe'))
     .description('print the workers of a group, and its cursor and lag in each log')
     .argument('<name>', 'name of the group', nonEmpty)
-    .action((name: string, options: ConnectionOptions) =>
-      withRequests(options, invocation, async ({ groups }) => printDetails(await groups.describe(name), invocation)),
+    .option('--all', 'print every log; by default, a group with many logs shows those that are behind')
+    .action((name: string, { all = false, ...options }: DescribeOptions) =>
+      withRequests(options, invocation, async ({ groups }) =>
+        printDetails(await groups.describe(name), { all }, invocation),
+      ),
     );
   jobCommands(group, invocation);
   withConnection(group.command('reset'))
@@ -117,103 +124,6 @@ function printList(found: readonly GroupSummary[], { print }: Invocation): void 
   const rows = lines.map(({ group, members, logs, created }) => [group, count(members), count(logs), created]);
   const columns = ['group', numeric('workers'), numeric('logs'), 'created'];
   print({ json: { groups: lines }, lines, text: lines.length === 0 ? 'no groups\n' : table(columns, rows) });
-}
-
-/** Why a group does not advance. */
-function obstaclesOf({ name, members, logs }: Pick<GroupDetails, 'name' | 'members' | 'logs'>): string[] {
-  const lines: string[] = [];
-  for (const { id, silentMs } of members) {
-    if (silentMs === undefined) continue;
-    lines.push(`worker ${id.slice(0, shownIdLength)} has been silent for ${delay(silentMs)}: it is blocked or cut off`);
-  }
-  for (const { log, slowHandler: slow, deaths, unreadAncestor } of logs) {
-    if (unreadAncestor)
-      lines.push(
-        `"${log}" waits for "${unreadAncestor}", which no worker reads. Read it too, or skip its records: commitlog group reset ${shellWord(name)} --log ${unreadAncestor} --to end`,
-      );
-    if (slow)
-      lines.push(`the handler for offset ${slow.offset} of "${log}" has been running for ${delay(slow.runningMs)}`);
-    if (deaths) lines.push(`a process has died ${some(deaths.count, 'time')} at offset ${deaths.offset} of "${log}"`);
-  }
-  return lines;
-}
-
-function printDetails(
-  { name, createTimeMs, members, logs, subscriptions = [], expires }: GroupDetails,
-  { print }: Invocation,
-): void {
-  const hosts = new Map(members.map(({ id, host }) => [id, host]));
-  const isKnown = logs.every(({ lag }) => lag !== undefined);
-  const lag = logs.reduce((sum, each) => sum + (each.lag ?? 0), 0);
-  const unfinished = logs.reduce((sum, each) => sum + (each.unfinished ?? each.lag ?? 0), 0);
-  const skipped = logs.reduce((sum, each) => sum + each.skipped, 0);
-  const deadLetters = logs.reduce((sum, each) => sum + (each.deadLetters ?? 0), 0);
-  const hasLetters = logs.some(({ deadLetterLog }) => deadLetterLog !== undefined);
-  const membersTable = table(
-    ['worker', 'host', 'subject', numeric('logs'), 'subscribed to'],
-    members.map(({ id, host, subject, assigned, logs: patterns }) => [
-      id.slice(0, shownIdLength),
-      host || '-',
-      subject || '-',
-      count(assigned),
-      patterns.join(', '),
-    ]),
-  );
-  const logsTable = table(
-    [
-      'log',
-      numeric('cursor'),
-      numeric('end'),
-      numeric('lag'),
-      numeric('time behind'),
-      numeric('unfinished'),
-      ...(hasLetters ? [numeric('dead letters')] : []),
-      'worker',
-    ],
-    logs.map((log) => [
-      log.log,
-      count(log.cursor),
-      log.end === undefined ? '?' : count(log.end),
-      log.lag === undefined ? '?' : count(log.lag),
-      log.lagMs === undefined ? '?' : delay(log.lagMs),
-      log.lag === undefined ? '?' : count(log.unfinished ?? log.lag),
-      ...(hasLetters ? [log.deadLetters === undefined ? '?' : count(log.deadLetters)] : []),
-      ownersText(log, hosts),
-    ]),
-  );
-  const remembered = [...new Set(subscriptions.flatMap(({ patterns }) => patterns))];
-  const sentence = [
-    `group "${name}": ${some(members.length, 'worker')}, ${some(logs.length, 'log')}, ${isKnown ? '' : 'at least '}${some(unfinished, 'record')} to process`,
-    ...(deadLetters === 0 ? [] : [some(deadLetters, 'pending dead letter')]),
-    ...(skipped === 0 ? [] : [`retention removed ${some(skipped, 'record')} before they were processed`]),
-  ].join('; ');
-  print({
-    json: {
-      ...{ group: name, created: moment(createTimeMs), lag: isKnown ? lag : null, skipped },
-      unfinished: isKnown ? unfinished : null,
-      ...{ members, logs, subscriptions, expires },
-    },
-    text: [
-      sentence,
-      '\n',
-      ...(members.length === 0 && remembered.some((pattern) => pattern.endsWith('*'))
-        ? [`its workers have read ${remembered.join(', ')}\n`]
-        : []),
-      ...obstaclesOf({ name, members, logs }).map((line) => `warning: ${line}\n`),
-      ...(members.length > 0 ? ['\n', membersTable] : []),
-      ...(logs.length > 0 ? ['\n', logsTable] : []),
-      ...logs.map(statusText),
-    ].join(''),
-  });
-}
-
-/** Members have long random ids. Their beginnings tell them apart. */
-const shownIdLength = 8;
-
-/** The hosts of several members would not fit into a row. The table of members has them. */
-function ownersText({ memberId, sharedBy }: GroupLogDescription, hosts: ReadonlyMap<string, string>): string {
-  if (sharedBy !== undefined) return sharedBy.map((id) => id.slice(0, shownIdLength)).join(', ');
-  return memberId === undefined ? '-' : `${memberId.slice(0, shownIdLength)} ${hosts.get(memberId) ?? ''}`.trim();
 }
 
 function printMoved(

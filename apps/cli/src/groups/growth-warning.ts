@@ -3,7 +3,7 @@ import type { Groups } from '@commitlog/client';
 import { TaskLimit } from '@commitlog/runtime';
 import { shellArgument } from '@commitlog/runtime/internal';
 import type { Invocation } from '../invocation.js';
-import { some } from '../presentation/quantity.js';
+import { waitingText } from './log-status.js';
 
 /** Number of groups that are described at a time. */
 const concurrentMax = 16;
@@ -20,7 +20,7 @@ export async function warnOfWaitingLanes(
     const lanes = logs.reduce((sum, { log, waitingLanes = 0 }) => sum + (names.has(log) ? waitingLanes : 0), 0);
     if (lanes === 0) return;
     world.err.write(
-      `commitlog: warning: group "${group}" has ${some(lanes, 'waiting lane')} in "${name}". If it keeps the order of keys, it processes no keys that move out of those partitions until these records are finished. See: commitlog group describe ${shellArgument(group)}\n`,
+      `commitlog: warning: group "${group}" has ${waitingText(lanes)} in "${name}". If it keeps the order of keys, it processes no keys that move out of those partitions until these records are finished. See: commitlog group describe ${shellArgument(group)}\n`,
     );
   };
   // The warning is only advice, so a failure must not prevent the growth.
@@ -36,5 +36,5 @@ export async function warnOfWaitingLanes(
     failed();
   }
   await Promise.all(checks);
-  if (!isComplete) world.err.write('commitlog: warning: not all groups could be checked for waiting lanes\n');
+  if (!isComplete) world.err.write('commitlog: warning: not all groups could be checked for pending retries\n');
 }

@@ -10,7 +10,7 @@ export function statusText({ log, wait, lastFailure, front, waitingLanes = 0 }: 
   const found: Fact[] = [];
   if (wait !== undefined) found.push(['waits because', explainWait(wait)]);
   if (wait?.untilMs !== undefined) found.push(['waits until', moment(wait.untilMs)]);
-  if (front !== undefined) found.push(['front', `${count(front)}, with ${some(waitingLanes, 'waiting lane')}`]);
+  if (front !== undefined) found.push(['read position', `${count(front)}, with ${waitingText(waitingLanes)}`]);
   if (lastFailure !== undefined) found.push(...failureFacts(lastFailure));
   return found.length === 0 ? '' : `\n${facts([['log', log], ...found])}`;
 }
@@ -21,4 +21,9 @@ function failureFacts({ offset, attempts, timeMs, error, retryAtMs, isDeadLetter
   if (error !== undefined) found.push(['error', error]);
   if (retryAtMs !== undefined) found.push(['next retry', moment(retryAtMs)]);
   return found;
+}
+
+/** One for each key that waits, or for each record if there is no order to keep. */
+export function waitingText(waiting: number): string {
+  return some(waiting, 'pending retry', 'pending retries');
 }

@@ -42,6 +42,22 @@ it('a group continues where it is, and can be moved and deleted', async () => {
   expect(await run('group', 'describe', 'billing')).toMatchObject({ status: 4 });
 });
 
+it('of many logs, a description shows those that are behind', async () => {
+  await run('log', 'create', 'many', '--replicas', '1', '--partitions', '60');
+  await consumed('--group', 'many', '--log', 'many');
+  const rowsOf = (out: string) => [...out.matchAll(/^ +many\/(\d+) /gm)].map(([, partition]) => Number(partition));
+  const described = async (...flags: string[]) => (await run('group', 'describe', 'many', ...flags)).out;
+  await produce('many/7', 'tea');
+  await produce('many/41', 'tea', 'milk');
+  expect(rowsOf(await described())).toEqual([41, 7]);
+  expect(await described()).toContain('not shown: 58 logs with nothing to do');
+  expect(rowsOf(await described('--all'))).toHaveLength(60);
+  expect(lastLine(await described('--json')).logs).toHaveLength(60);
+
+  for (let partition = 10; partition < 35; partition += 1) await produce(`many/${partition}`, 'tea');
+  expect(await described()).toContain('not shown: 3 logs with 3 records to process, and 33 logs with nothing to do');
+});
+
 it('the command line and the console show a handler that runs very long', async () => {
   await run('log', 'create', 'stuck', '--replicas', '1');
   await produce('stuck', 'tea');
@@ -66,7 +82,7 @@ it('the command line and the console show a failing group, and its dead letters'
     if (value !== 'fine') throw value === 'gone' ? giveUp(value) : new Error('no\n\x1b[2J');
   });
   const described = async () => (await run('group', 'describe', 'hooks')).out;
-  await expect.poll(described).toMatch(/2, with 1 waiting lane.*became a dead letter/s);
+  await expect.poll(described).toMatch(/read position +2, with 1 pending retry.*became a dead letter/s);
   expect(await described()).toMatch(/not due.*offset 0, attempt 1.*Error: no\\n\\x1b\[2J\n +next retry +20/s);
 
   const shown = async (path: string): Promise<unknown> => await (await fetch(`${url()}/console/${path}`)).json();
@@ -79,7 +95,7 @@ it('the command line and the console show a failing group, and its dead letters'
   expect(await shown('logs?contains=hooks.dead')).toMatchObject({ logs: [letters] });
 
   const { err } = await run('log', 'change', 'hooks', '--partitions', '4');
-  expect(err).toContain('group "hooks" has 1 waiting lane in "hooks"');
+  expect(err).toContain('group "hooks" has 1 pending retry in "hooks"');
 });
 
 it('the command line and the console list, retry and skip waiting jobs', async () => {
