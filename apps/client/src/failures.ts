@@ -1,4 +1,3 @@
-import { inspect } from 'node:util';
 import { ApiError, type ApiErrorCode } from '@commitlog/api/client';
 import { BatchError, batchBytesMaxLargest, encodeBatch, type RecordInput } from '@commitlog/record';
 import { type CommitlogErrorCode, sdkErrorTable } from './error-table.js';
@@ -169,26 +168,6 @@ export function aborted(signal: AbortSignal | undefined, values: CommitlogErrorV
 
 export function closed(what: string, values: CommitlogErrorValues = {}): CommitlogError {
   return new CommitlogError('CLOSED', `${what} was closed`, values);
-}
-
-/** Describes a value that a handler, callback or codec has thrown. It need not be an `Error`. */
-export function describeThrown(thrown: unknown): string {
-  try {
-    const text = String(thrown);
-    if (text !== '[object Object]') return text;
-  } catch {
-    // An object without a prototype has no `toString`.
-  }
-  try {
-    return inspect(thrown, { depth: 0, breakLength: Number.POSITIVE_INFINITY });
-  } catch {
-    return 'a value that cannot be printed';
-  }
-}
-
-/** As {@link describeThrown}, but without the name of an `Error`. */
-export function thrownMessage(thrown: unknown): string {
-  return thrown instanceof Error ? thrown.message : describeThrown(thrown);
 }
 
 /** A rejected promise that causes no unhandled rejection. */

@@ -4,7 +4,8 @@ import { nullHeader, type RecordInput } from '@commitlog/record';
 import { nameAdvice } from '@commitlog/runtime';
 import { invalidCall } from '../failures.js';
 import type { Codec } from '../public/codec.js';
-import { isPlain, requireOptions } from '../public/options.js';
+import { requireOptions } from '../public/known-options.js';
+import { isPlain } from '../public/options.js';
 import { encodeRecord, isPlaceField, LogRecord, type NewRecord, type Tombstone } from '../public/record.js';
 
 const fields: ReadonlySet<string> = new Set<keyof (NewRecord<unknown> & Tombstone)>([

@@ -3,7 +3,7 @@ import type { Clock } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { closed, rejected } from '../failures.js';
 import type { Codec } from '../public/codec.js';
-import { requireOptions } from '../public/options.js';
+import { requireOptions } from '../public/known-options.js';
 import {
   type Appended,
   type AppendedBatch,

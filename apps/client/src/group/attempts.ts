@@ -10,9 +10,10 @@ import {
 } from '@commitlog/record';
 import { Backoff, backoffMs } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
-import { describeThrown, isFinal, unencodable } from '../failures.js';
+import { isFinal, unencodable } from '../failures.js';
 import type { FailedRecord } from '../public/consumer.js';
 import { verdictOf } from '../public/verdicts.js';
+import { describeThrown } from '../thrown.js';
 import type { ConsumerEvents } from './consumer-events.js';
 import { searchLetters } from './letter-search.js';
 import type { LogWorker } from './log-worker.js';
@@ -179,12 +180,12 @@ export class Attempts {
     if (deadLetterLog === false) {
       // A corrected program gets all attempts again.
       worker.retries.delete(view.offset);
-      const message = `the handler has failed ${attempts} times at offset ${offset} of ${log}: ${wordsOf(error)}`;
+      const message = `the handler has failed ${attempts} times at offset ${offset} of ${log}: ${describeThrown(error)}`;
       this.#with.fail(new CommitlogError('HANDLER_FAILED', message, { offset, cause: error }));
       return false;
     }
     if (worker.kept !== undefined) {
-      worker.kept.gaveUp(view.offset, attempts, wordsOf(error));
+      worker.kept.gaveUp(view.offset, attempts, describeThrown(error));
       return false;
     }
     worker.status.failed(failed);
@@ -257,7 +258,7 @@ export class Attempts {
 
   #headersOf({ log, offset, error, attempts }: FailedRecord): RecordHeader[] {
     const { group } = this.#init;
-    const values = { log, offset, group, attempts, error: wordsOf(error).slice(0, errorCharactersMax) };
+    const values = { log, offset, group, attempts, error: describeThrown(error).slice(0, errorCharactersMax) };
     return Object.entries(values).map(([name, value]) => ({
       key: deadLetterHeaders[name as keyof typeof values],
       value: encoder.encode(`${value}`),
@@ -282,13 +283,4 @@ const encoder = new TextEncoder();
 function withLess(origin: readonly RecordHeader[]): RecordHeader[] {
   const others = origin.filter(({ key }) => key !== deadLetterHeaders.error);
   return others.length < origin.length ? others : [];
-}
-
-function wordsOf(error: unknown): string {
-  try {
-    if (error instanceof Error) return `${error.name}: ${error.message}`;
-  } catch {
-    // A program may have copied the JSON of a response into its error.
-  }
-  return describeThrown(error);
 }

@@ -2,8 +2,9 @@ import type { groupsV1 } from '@commitlog/api/client';
 import type { Clock } from '@commitlog/runtime';
 import type { ConsumerObserver } from '../connection/consumer-observer.js';
 import { CommitlogError } from '../errors.js';
-import { describeThrown, skippedRecords } from '../failures.js';
+import { skippedRecords } from '../failures.js';
 import type { ConsumerCallbacks, FailedRecord } from '../public/consumer.js';
+import { describeThrown } from '../thrown.js';
 import { FailurePrinter } from './failure-printer.js';
 
 interface ConsumerEventsComponents {

@@ -30,7 +30,8 @@ import type {
   ResetOptions,
   WaitingJob,
 } from '../public/groups.js';
-import { requireOptions, requireWithin } from '../public/options.js';
+import { requireOptions } from '../public/known-options.js';
+import { requireWithin } from '../public/options.js';
 import { requireSettings } from '../public/settings.js';
 import { wireFrom } from './settings.js';
 import { sharesOf } from './written-results.js';

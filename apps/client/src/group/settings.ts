@@ -17,8 +17,9 @@ import type {
   TransformTarget,
 } from '../public/consumer.js';
 import { durationSetting, msWithin } from '../public/duration.js';
+import { requireOptions } from '../public/known-options.js';
 import type { Call } from '../public/option-table.js';
-import { isPlain, requireAtMostOne, requireOptions, requireWithin } from '../public/options.js';
+import { isPlain, requireAtMostOne, requireWithin } from '../public/options.js';
 import { requireSettings } from '../public/settings.js';
 import type { BatchSettings } from './batch-processor.js';
 import type { HandlerLimits } from './handler-calls.js';

@@ -3,7 +3,7 @@ import type { groupsV1 } from '@commitlog/api/client';
 import { askAnyServer } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
 import { invalid } from '../failures.js';
-import { requireOptions } from '../public/options.js';
+import { requireOptions } from '../public/known-options.js';
 import type {
   TransactionListOptions,
   TransactionState,

@@ -29,8 +29,8 @@ import type {
 } from '../public/commitlog.js';
 import type { Consumer, WorkerSettings } from '../public/consumer.js';
 import type { Groups } from '../public/groups.js';
+import { requireOptions } from '../public/known-options.js';
 import type { Logs, PartitionedLogSettings } from '../public/logs.js';
-import { requireOptions } from '../public/options.js';
 import type { Producer, ProducerSettings } from '../public/producer.js';
 import type { Quotas } from '../public/quotas.js';
 import type { InPartition, Reading, ReadOptions } from '../public/reading.js';

@@ -13,7 +13,7 @@ import type {
   KeyedAppendOptions,
   PartitionedLog,
 } from '../public/commitlog.js';
-import { requireOptions } from '../public/options.js';
+import { requireOptions } from '../public/known-options.js';
 import type { PartitionedProducer, ProducerSettings } from '../public/producer.js';
 import type { PartitionedReading, PartitionedReadOptions, ReadOptions } from '../public/reading.js';
 import {

@@ -7,6 +7,7 @@ import { settingsIgnored } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
 import { ageMsOf, msOf } from '../public/duration.js';
+import { requireOptions } from '../public/known-options.js';
 import type {
   AdoptOptions,
   CompactedLog,
@@ -20,7 +21,6 @@ import type {
   NameOptions,
   NewLogSettings,
 } from '../public/logs.js';
-import { requireOptions } from '../public/options.js';
 import { requireSettings } from '../public/settings.js';
 import type { Token, TokenSettings } from '../public/tokens.js';
 import { completedChange } from './changed-settings.js';

@@ -1,10 +1,10 @@
 import { context, type Link, ROOT_CONTEXT, type Span, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
 import type { ConsumerObserver, Handler, HandlerInput, Transformer } from '../connection/consumer-observer.js';
 import type { CommitlogError } from '../errors.js';
-import { describeThrown } from '../failures.js';
 import type { HandlerContext } from '../public/handler.js';
 import { headersOf, type LogRecord, type NewRecord, type Tombstone } from '../public/record.js';
 import { verdictOf } from '../public/verdicts.js';
+import { describeThrown } from '../thrown.js';
 import { stackText } from './stack-text.js';
 import { activeTrace, detached, originOf, tracer, withTraceHeaders } from './trace-context.js';
 

@@ -1,7 +1,7 @@
 import { cutErrorText } from '@commitlog/api/client';
-import { describeThrown } from '../failures.js';
+import { reasonsOf, summaryOf } from '../thrown.js';
 
-const causesMax = 3;
+const causesMax = 4;
 /** Of a longer stack, this many lines are kept at each end. */
 const endLines = 15;
 /** These control a terminal, or hide or reverse text. */
@@ -14,25 +14,28 @@ const invisible = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
  */
 export function stackText(thrown: unknown): string {
   const escaped = (character: string): string => `\\u{${character.codePointAt(0)!.toString(16)}}`;
-  return linesOf(thrown, 0)
+  return linesOf(thrown)
     .map((line) => `  ${cutErrorText(line).replaceAll(invisible, escaped)}`)
     .join('\n');
 }
 
-function linesOf(thrown: unknown, depth: number): string[] {
-  const { stack, cause } = partsOf(thrown);
-  const text = typeof stack === 'string' ? stack : describeThrown(thrown);
-  const lines = (depth === 0 ? text : `caused by ${text}`).split('\n');
-  if (lines.length > 2 * endLines) lines.splice(endLines, lines.length - 2 * endLines, '…');
-  return cause === undefined || depth === causesMax ? lines : [...lines, ...linesOf(cause, depth + 1)];
+function linesOf(thrown: unknown): string[] {
+  // Iterating a set includes its additions.
+  const errors = new Set([thrown]);
+  for (const error of errors) for (const reason of reasonsOf(error)) if (errors.size <= causesMax) errors.add(reason);
+  return [...errors].flatMap((error, at) => {
+    const lines = `${at === 0 ? '' : 'caused by '}${stackOf(error) ?? summaryOf(error)}`.split('\n');
+    if (lines.length > 2 * endLines) lines.splice(endLines, lines.length - 2 * endLines, '…');
+    return lines;
+  });
 }
 
-function partsOf(thrown: unknown): { readonly stack?: unknown; readonly cause?: unknown } {
+function stackOf(thrown: unknown): string | undefined {
   try {
-    const { stack, cause } = Object(thrown) as Partial<Error>;
-    return { stack, cause };
+    const { stack } = Object(thrown) as Partial<Error>;
+    return typeof stack === 'string' ? stack : undefined;
   } catch {
     // A getter has thrown.
-    return {};
+    return undefined;
   }
 }

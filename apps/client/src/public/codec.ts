@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
-import { invalid, invalidCall, thrownMessage } from '../failures.js';
+import { invalid, invalidCall } from '../failures.js';
+import { describeThrown } from '../thrown.js';
 
 /**
  * Converts values to bytes and back. Both methods may throw any error for values that they do not
@@ -79,6 +80,6 @@ export function encodeValue<T>(codec: Codec<T>, value: T): Uint8Array {
   try {
     return codec.encode(value);
   } catch (cause) {
-    throw invalidCall(`cannot encode the value: ${thrownMessage(cause)}`, cause);
+    throw invalidCall(`cannot encode the value: ${describeThrown(cause)}`, cause);
   }
 }

@@ -2,10 +2,11 @@ import type { BlockingTransaction } from '@commitlog/api/client';
 import { type CompactionView, isCompressed } from '@commitlog/record';
 import { plainOf, RecordView, RecordWalk } from '@commitlog/record/format';
 import { CommitlogError } from '../errors.js';
-import { aborted, closed, invalid, thrownMessage } from '../failures.js';
+import { aborted, closed, invalid } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import type { Reading } from '../public/reading.js';
 import { type BatchPlace, LogRecord, type RecordBatch } from '../public/record.js';
+import { describeThrown } from '../thrown.js';
 import { BatchStream, type BatchStreamInit, type ReadComponents, type StoredBatch } from './stream.js';
 
 export interface LogReadingInit<T> extends Omit<BatchStreamInit, 'signal'> {
@@ -339,7 +340,7 @@ export function decode<T>(view: RecordView, batch: BatchPlace, codec: Codec<T>):
   try {
     return new LogRecord(view, batch, codec);
   } catch (cause) {
-    const message = `cannot decode the value at offset ${view.offset}: ${thrownMessage(cause)}. Continue after it, or read it with another codec`;
+    const message = `cannot decode the value at offset ${view.offset}: ${describeThrown(cause)}. Continue after it, or read it with another codec`;
     throw new CommitlogError('DAMAGED', message, { offset: view.offset, cause });
   }
 }

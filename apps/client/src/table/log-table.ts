@@ -3,11 +3,12 @@ import { inspect } from 'node:util';
 import type { RecordInput } from '@commitlog/record';
 import { Backoff, type Clock, type Random, sleep } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
-import { aborted, closed, invalidCall, thrownMessage } from '../failures.js';
+import { aborted, closed, invalidCall } from '../failures.js';
 import type { Codec } from '../public/codec.js';
-import { requireOptions } from '../public/options.js';
+import { requireOptions } from '../public/known-options.js';
 import { localCopyOf, recordOf, tombstoneOf } from '../public/record.js';
 import type { Table, TableChange } from '../public/table.js';
+import { describeThrown } from '../thrown.js';
 import { Changes } from '../waiting/changes.js';
 import { ChangeFeed, type RowChange } from './change-feed.js';
 import { bytesOfKey, bytesOfRow, keyOf, type Row } from './rows.js';
@@ -161,7 +162,7 @@ export class LogTable<T> implements Table<T> {
     try {
       return row && this.#settings.codec.decode(Buffer.from(row.value, 'latin1'));
     } catch (cause) {
-      const message = `cannot decode the value of the key ${shownKey(key)} in "${this.name}": ${thrownMessage(cause)}. Set or delete the key, or use another codec`;
+      const message = `cannot decode the value of the key ${shownKey(key)} in "${this.name}": ${describeThrown(cause)}. Set or delete the key, or use another codec`;
       throw new CommitlogError('DAMAGED', message, { offset: row!.offset, cause });
     }
   }
