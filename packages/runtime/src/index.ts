@@ -49,6 +49,7 @@ export {
   timeUnits,
   type Units,
 } from './quantity.js';
+export { Queue } from './queue.js';
 export { type Random, randomBelow } from './random.js';
 /** @internal */
 export { type Repetition, repeat } from './repeat.js';

@@ -42,8 +42,8 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: `${sdk}/unsent.ts`,
-        find: 'this.#batches.unshift(...finished);',
-        replace: 'this.#batches.push(...finished);',
+        find: '[...finished, ...this.#batches.truncate(0)]',
+        replace: '[...this.#batches.truncate(0), ...finished]',
       },
     ],
   },

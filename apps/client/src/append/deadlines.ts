@@ -170,7 +170,7 @@ export class Deadlines {
         sentMs,
         errorOf: () => tooLate(timeoutMs, 'unknown', trouble()),
       })),
-      ...unsent.batches.map(({ entries }) => ({
+      ...unsent.batches().map(({ entries }) => ({
         entries,
         timeoutMs: deadlineMs,
         errorOf: () => tooLate(deadlineMs, 'not-applied', trouble() ?? transport.trouble),

@@ -341,7 +341,7 @@ export class Sender {
     if (this.#phase !== 'opening') return;
     this.#retryTimer?.cancel();
     // The nodes may have created the log's replicas for it. A later opening shows no progress.
-    const oldest = this.#wasOpen ? undefined : this.#unsent.batches[0]?.entries[0];
+    const oldest = this.#wasOpen ? undefined : this.#unsent.first()?.entries[0];
     if (oldest !== undefined) this.#timeouts.acknowledged(oldest.sinceMs);
     this.#wasOpen = true;
     this.#identity = identity;
@@ -473,7 +473,7 @@ export class Sender {
   }
 
   #schedulePump(): void {
-    if (this.#isPumpDue || this.#unsent.batches.length === 0) return;
+    if (this.#isPumpDue || this.#unsent.first() === undefined) return;
     this.#isPumpDue = true;
     this.#with.defer(this.#duePump);
   }
@@ -485,16 +485,15 @@ export class Sender {
    */
   #pump(isUrgent = false): void {
     this.seal();
-    this.#unsent.removeEmpty();
     this.#dropIdleIdentity();
-    if (this.#phase === 'closed' && (this.#unsent.batches.length > 0 || this.#deadlines.hasOpeners)) {
+    if (this.#phase === 'closed' && (this.#unsent.first() !== undefined || this.#deadlines.hasOpeners)) {
       if (this.#with.transport.admits?.('open') === false) return;
       this.#phase = 'opening';
       this.#openingSinceMs = this.#with.clock.monotonicMs();
       this.#with.transport.open();
     }
     while (this.#phase === 'ready' && this.#onRecalled === undefined) {
-      const batch = this.#unsent.batches[0];
+      const batch = this.#unsent.first();
       if (batch === undefined || !this.#inFlight.maySend(batch, this.#identity!, isUrgent)) return;
       const size = this.#sizeLimit.check(batch);
       if (size === 'asking') return;
@@ -523,8 +522,6 @@ export class Sender {
     this.#refusals.rejectBatch(batch, error);
     if (this.#settings.mode === 'stream') this.#fail(error);
     this.#afterSettling();
-    // An invalid record that got the freed space leaves an empty batch, which cannot be sent.
-    this.#unsent.removeEmpty();
   }
 
   #applied(batch: PendingBatch, position: BatchPosition): void {

@@ -1,6 +1,6 @@
 import type { RecordInput } from '@commitlog/record';
+import { Queue } from '@commitlog/runtime';
 import { copyOfRecord } from '../public/record.js';
-import { Queue } from '../waiting/queue.js';
 import { type PendingAppend, PendingBatch } from './pending-batch.js';
 
 /** An append that is not in a batch yet. */
@@ -26,7 +26,7 @@ export class Unsent {
   readonly #bytesMax: number;
   readonly #onInvalid: (append: NewAppend, error: unknown) => void;
   readonly #outside = new Queue<NewAppend>();
-  #batches: PendingBatch[] = [];
+  readonly #batches = new Queue<PendingBatch>();
   #bytes = 0;
 
   /** @param onInvalid called for an append that cannot be encoded */
@@ -45,8 +45,14 @@ export class Unsent {
   }
 
   /** Batches to send, in order. */
-  get batches(): readonly PendingBatch[] {
-    return this.#batches;
+  batches(): PendingBatch[] {
+    return [...this.#batches];
+  }
+
+  /** The next batch to send. Drops those before it that no caller waits for. */
+  first(): PendingBatch | undefined {
+    while (this.#batches.peek()?.hasWaiting === false) this.release(this.#batches.shift()!);
+    return this.#batches.peek();
   }
 
   /** Number of appends that wait for space, and of the cancelled ones behind them. */
@@ -115,8 +121,7 @@ export class Unsent {
       batch.reopen();
       this.#bytes += batch.byteLength;
     }
-    this.#batches.unshift(...finished);
-    this.removeEmpty();
+    this.#keepAwaited([...finished, ...this.#batches.truncate(0)]);
   }
 
   /** Frees the memory of a batch that is in no list any more. */
@@ -127,21 +132,19 @@ export class Unsent {
 
   /** Removes batches whose callers have all given up. */
   removeEmpty(): void {
-    if (this.#batches.every(({ hasWaiting }) => hasWaiting)) return;
-    for (const batch of this.#batches) if (!batch.hasWaiting) this.release(batch);
-    this.#batches = this.#batches.filter(({ hasWaiting }) => hasWaiting);
+    this.#keepAwaited(this.#batches.truncate(0));
   }
 
   /** Removes and returns everything. Release the batches. */
   takeAll(): { readonly batches: readonly PendingBatch[]; readonly outside: readonly PendingAppend[] } {
     const outside = [...this.outside()];
     this.#outside.clear();
-    return { batches: this.#batches.splice(0), outside };
+    return { batches: this.#batches.truncate(0), outside };
   }
 
   /** Removes everything, and returns the appends whose callers still wait, oldest first. */
   takeAppends(): readonly NewAppend[] {
-    const inside = this.#batches.splice(0).flatMap((batch) => {
+    const inside = this.#batches.truncate(0).flatMap((batch) => {
       this.#bytes -= batch.byteLength;
       const appends = batch.unpack().map((each) => ({ ...each, expectedOffset: batch.expectedOffset }));
       batch.drop();
@@ -152,10 +155,17 @@ export class Unsent {
     return [...inside, ...outside];
   }
 
+  #keepAwaited(batches: readonly PendingBatch[]): void {
+    for (const batch of batches) {
+      if (batch.hasWaiting) this.#batches.push(batch);
+      else this.release(batch);
+    }
+  }
+
   #admit(append: NewAppend): void {
     const { records, expectedOffset, entry } = append;
     try {
-      let batch = this.#batches.at(-1);
+      let batch = this.#batches.peek(this.#batches.length - 1);
       if (batch === undefined || batch.isConditional || expectedOffset !== undefined) {
         batch = this.#begin(expectedOffset);
       }

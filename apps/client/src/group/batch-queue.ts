@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import type { RecordView } from '@commitlog/record';
+import { Queue } from '@commitlog/runtime';
 import type { LogRecord } from '../public/record.js';
 import type { StoredBatch } from '../read/stream.js';
 
@@ -25,7 +26,7 @@ export class BatchQueue<T> {
   /** Stored batches are merged up to this number of records, if the size allows it. */
   window: number;
   readonly #size: BatchSize;
-  #records: QueuedRecord<T>[] = [];
+  readonly #records = new Queue<QueuedRecord<T>>();
   #bytes = 0;
 
   constructor(size: BatchSize, window: number) {
@@ -34,7 +35,7 @@ export class BatchQueue<T> {
   }
 
   get first(): QueuedRecord<T> | undefined {
-    return this.#records[0];
+    return this.#records.peek();
   }
 
   /** Whether further records would not make the next call larger. */
@@ -56,21 +57,21 @@ export class BatchQueue<T> {
     const records = this.#records;
     let [length, bytes] = [0, 0];
     for (let count = 1; count <= records.length; count += 1) {
-      const { stored, bytes: added } = records[count - 1]!;
+      const { stored, bytes: added } = records.peek(count - 1)!;
       bytes += added;
-      const isBeyondWindow = count > this.window && stored !== records[0]!.stored;
+      const isBeyondWindow = count > this.window && stored !== records.peek()!.stored;
       if (length > 0 && (count > maxRecords || bytes > maxBytes || isBeyondWindow)) break;
-      if (splitsStored || records[count]?.stored !== stored) length = count;
+      if (splitsStored || records.peek(count)?.stored !== stored) length = count;
     }
-    return records.slice(0, length);
+    return Array.from({ length }, (_, at) => records.peek(at)!);
   }
 
   remove(count: number): void {
-    for (const { bytes } of this.#records.splice(0, count)) this.#bytes -= bytes;
+    for (const { bytes } of this.#records.take(count)) this.#bytes -= bytes;
   }
 
   clear(): void {
-    this.#records = [];
+    this.#records.clear();
     this.#bytes = 0;
   }
 }

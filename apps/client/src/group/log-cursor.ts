@@ -1,4 +1,5 @@
 import { type groupsV1, slotCount, slotsIn } from '@commitlog/api/client';
+import { Queue } from '@commitlog/runtime';
 import type { LogWork } from './member.js';
 import type { Gap } from './read-ahead.js';
 
@@ -20,7 +21,7 @@ export class LogCursor {
    * Records after the cursor that retention has removed, in order. They count as skipped when they
    * are passed: until then, the next owner would count them again.
    */
-  #gaps: Gap[] = [];
+  readonly #gaps = new Queue<Gap>();
   #beforeGap: LogWork['heldBack'];
 
   constructor({ cursor, skipped, slots }: groupsV1.AssignedLog, components: LogCursorComponents) {
@@ -36,11 +37,12 @@ export class LogCursor {
   }
 
   addGap(gap: Gap): void {
-    const last = this.#gaps.at(-1);
+    const lastIndex = this.#gaps.length - 1;
+    const last = this.#gaps.peek(lastIndex);
     // Blanks take none of the read budget, so any number of them may arrive while a handler runs.
     const continuesLast = gap.isCompacted && last?.isCompacted && last.nextOffset === gap.firstOffset;
-    if (continuesLast) this.#gaps[this.#gaps.length - 1] = { ...last, nextOffset: gap.nextOffset };
-    else this.#gaps.push(gap);
+    if (continuesLast) this.#gaps.truncate(lastIndex);
+    this.#gaps.push(continuesLast ? { ...last, nextOffset: gap.nextOffset } : gap);
   }
 
   /** Whether the cursor will count records as skipped on its way to this offset. */
@@ -54,7 +56,7 @@ export class LogCursor {
 
   advanceTo(offset: number): void {
     if (offset > this.offset) this.offset = offset;
-    while (this.#gaps.length > 0 && this.offset >= this.#gaps[0]!.firstOffset) {
+    while (this.#gaps.length > 0 && this.offset >= this.#gaps.peek()!.firstOffset) {
       const gap = this.#gaps.shift()!;
       this.#beforeGap = this.heldBack ?? { cursor: gap.firstOffset, skipped: this.skipped };
       this.#with.onPassedGap();
@@ -65,7 +67,7 @@ export class LogCursor {
 
   /** Counts the gaps before a front, at which the next owner would begin to read. */
   passGapsBefore(front: number): void {
-    while (this.#gaps.length > 0 && this.#gaps[0]!.nextOffset <= front) this.#count(this.#gaps.shift()!);
+    while (this.#gaps.length > 0 && this.#gaps.peek()!.nextOffset <= front) this.#count(this.#gaps.shift()!);
   }
 
   /** About how many of some records are in the member's share, if their keys are unknown. */
@@ -79,7 +81,7 @@ export class LogCursor {
   }
 
   forgetGaps(): void {
-    this.#gaps = [];
+    this.#gaps.clear();
     this.#beforeGap = undefined;
   }
 

@@ -1,4 +1,4 @@
-import { Backoff, sleep } from '@commitlog/runtime';
+import { Backoff, Queue, sleep } from '@commitlog/runtime';
 import type { CommitlogError } from '../errors.js';
 import type { StoredBatch } from '../read/stream.js';
 import { Changes } from '../waiting/changes.js';
@@ -61,7 +61,7 @@ export class ReadAhead {
   readonly #with: ReadAheadComponents;
   readonly #confirmations = new Changes();
   readonly #backoff: Backoff;
-  #queue: StoredBatch[] = [];
+  readonly #queue = new Queue<StoredBatch>();
   #nextOffset: number;
   #source: BatchSource | undefined;
   /** Ends the current read. */
@@ -88,7 +88,7 @@ export class ReadAhead {
 
   /** The batch that {@link take} would return. */
   get first(): StoredBatch | undefined {
-    return this.#queue[0];
+    return this.#queue.peek();
   }
 
   /** Each log may have one batch, so that a slow log does not stop the others. */

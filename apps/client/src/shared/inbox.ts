@@ -1,6 +1,6 @@
 import type { ApiError } from '@commitlog/api/client';
+import { Queue } from '@commitlog/runtime';
 import { Changes } from '../waiting/changes.js';
-import { Queue } from '../waiting/queue.js';
 
 /** The responses to one log of several that share a call. They wait here until they are taken. */
 export class Inbox<T> {

@@ -1,8 +1,8 @@
+import { Queue } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { aborted } from '../failures.js';
 import type { TableChange } from '../public/table.js';
 import { Changes } from '../waiting/changes.js';
-import { Queue } from '../waiting/queue.js';
 import { bytesOfRow, type Row } from './rows.js';
 
 export interface RowChange {

@@ -1,4 +1,5 @@
 import { ApiError } from '@commitlog/api';
+import { Queue } from '@commitlog/runtime';
 import type { AppendPolicy } from './policy.js';
 
 const mib = 2 ** 20;
@@ -23,7 +24,7 @@ export interface MemoryUse {
 /** The memory of one client's unanswered appends. */
 export class ClientMemory {
   #usedBytes = 0;
-  readonly #paused: (() => void)[] = [];
+  readonly #paused = new Queue<() => void>();
 
   get usedBytes(): number {
     return this.#usedBytes;

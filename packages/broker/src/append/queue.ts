@@ -1,5 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import { AppendChain, type ServedLog } from '@commitlog/replicated-log';
+import { Queue } from '@commitlog/runtime';
 import type { WaitObserver, WaitReason } from '../calls/append-types.js';
 import type { Caller } from '../calls/call.js';
 import type { LogRouter } from '../routing/log-router.js';
@@ -97,7 +98,7 @@ export class AppendQueue implements PacedQueue {
   waitingBytes = 0;
   readonly #owner: QueueOwner;
   readonly #with: QueueComponents;
-  #waiting: Entry[] = [];
+  #waiting = new Queue<Entry>();
   /** In the order in which they were sent. */
   readonly #sent: Set<Sent> = new Set();
   #failedCount = 0;
@@ -169,7 +170,7 @@ export class AppendQueue implements PacedQueue {
 
   /** The append that may be sent now. */
   get #next(): Entry | undefined {
-    return this.#waitsForAnswers || this.#wait?.isAsleep ? undefined : this.#waiting[0];
+    return this.#waitsForAnswers || this.#wait?.isAsleep ? undefined : this.#waiting.peek();
   }
 
   get #waitsForAnswers(): boolean {
@@ -337,7 +338,7 @@ export class AppendQueue implements PacedQueue {
   #requeue(first: Sent, isHeld: boolean): void {
     const endsAll = (sent: Sent): boolean => (sent === first ? concernsAll(sent.failure!.error) : !isRefused(sent));
     const cause = isHeld ? undefined : [...this.#sent].find(endsAll);
-    const again: Entry[] = [];
+    const again = new Queue<Entry>();
     for (const sent of this.#sent) {
       const isFinal = sent === first ? !isHeld : cause !== undefined || sent.isOvertaken;
       if (isFinal || sent.entry.isGivenUp) this.#fail(sent.entry, sent.failure!.error);
@@ -351,7 +352,7 @@ export class AppendQueue implements PacedQueue {
     }
     this.#endDelay();
     this.#waiting = again;
-    this.waitingBytes = again.reduce((sum, { append }) => sum + append.bytes, 0);
+    this.waitingBytes = [...again].reduce((sum, { append }) => sum + append.bytes, 0);
     this.#sent.clear();
     this.#failedCount = 0;
     this.#needsAnswers = false;

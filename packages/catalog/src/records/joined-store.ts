@@ -10,7 +10,7 @@ import {
   type TransactionResult,
   type WatchOptions,
 } from '@commitlog/kv';
-import { type Clock, Wakeup } from '@commitlog/runtime';
+import { type Clock, Queue, Wakeup } from '@commitlog/runtime';
 
 interface Call {
   readonly transaction: Transaction;
@@ -32,7 +32,7 @@ export class JoinedStore implements SystemStore {
   readonly #store: SystemStore;
   /** Rung when a transaction has ended. */
   readonly #ended: Wakeup;
-  #waiting: Call[] = [];
+  readonly #waiting = new Queue<Call>();
   #isRunning = false;
 
   constructor(store: SystemStore, components: { readonly clock: Clock }) {
@@ -104,7 +104,7 @@ export class JoinedStore implements SystemStore {
     const changed = new Set<string>();
     const together: Call[] = [];
     const later: Call[] = [];
-    for (const call of this.#waiting.splice(0, joinedMax)) {
+    for (const call of this.#waiting.take(joinedMax)) {
       const keys = keysOf(call.transaction);
       if (keys === undefined || keys.some((key) => changed.has(key))) later.push(call);
       else {

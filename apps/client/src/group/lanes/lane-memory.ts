@@ -57,7 +57,7 @@ export class LaneMemory {
 
   /** Copies the first record out of its batch. */
   copyFirst(lane: Lane): void {
-    const first = lane.records[0]!;
+    const first = lane.records.peek()!;
     this.#count(lane, first, -1);
     this.#count(lane, first.copy(), 1);
   }
@@ -71,7 +71,7 @@ export class LaneMemory {
 
   /** Drops all but the first records of a lane, and notes where to find them again. */
   drop(lane: Lane, keptCount: number): void {
-    const dropped = lane.records.splice(keptCount);
+    const dropped = lane.records.truncate(keptCount);
     if (dropped.length === 0) return;
     for (const record of dropped) this.#count(lane, record, -1);
     const nextOffset = lane.missing?.nextOffset ?? dropped.at(-1)!.offset + 1;
@@ -98,9 +98,8 @@ export class LaneMemory {
 
 /** How many of a lane's first records fit. */
 function countWithin({ records }: Lane, bytesMax: number): number {
-  let bytes = 0;
-  for (const [count, record] of records.entries()) {
-    bytes += record.bytes;
+  for (let count = 0, bytes = 0; count < records.length; count += 1) {
+    bytes += records.peek(count)!.bytes;
     if (bytes > bytesMax) return count;
   }
   return records.length;

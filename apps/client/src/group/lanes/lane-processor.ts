@@ -256,7 +256,7 @@ export class LaneProcessor implements Processor {
     }
     // After a join of shares, a lane may be too far ahead of the main read.
     if (!this.#mayStart(lane)) return this.#awaitsSave && lane.offset >= this.#lanes.front && this.#takeInput();
-    const { view, place } = lane.records[0]!;
+    const { view, place } = lane.records.peek()!;
     const { attempt } = this.#with;
     this.#lanes.started(lane);
     if (!lane.hasRetry) this.#outage.started();

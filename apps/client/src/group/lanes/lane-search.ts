@@ -112,7 +112,7 @@ export class LaneSearch {
 
   async #runAlone(lane: Lane, attempt: () => AttemptOutcome | Promise<AttemptOutcome>): Promise<AttemptOutcome> {
     const [worker, recovery] = [this.#worker, this.#recovery];
-    const { view } = lane.records[0]!;
+    const { view } = lane.records.peek()!;
     if (recovery.isFatal(view.offset)) return (await recovery.giveUp(view)) ? 'dead letter' : 'unfinished';
     return await recovery.runAlone(view.offset, async () => {
       while (!worker.isOpen) if (!(await worker.opened())) return 'unfinished';

@@ -1,4 +1,4 @@
-import type { Timer } from '@commitlog/runtime';
+import { Queue, type Timer } from '@commitlog/runtime';
 import type { WaitingRecord } from './waiting-record.js';
 
 /** Records that are processed in order. Only the first one may run. */
@@ -21,7 +21,7 @@ export class Lane {
   /** Whether it is delayed until another worker's job in this lane has ended. */
   isBlocked = false;
   /** Its first unfinished records. */
-  readonly records: WaitingRecord[] = [];
+  readonly records: Queue<WaitingRecord> = new Queue();
   /** The range of the log with its further records, which are not in memory, and their number. */
   missing: { firstOffset: number; nextOffset: number; count: number } | undefined;
   /** Whether it was held up. Then it drops records instead of making the other lanes wait. */

@@ -180,7 +180,7 @@ export class Lanes {
 
   /** The first record of a ready lane starts. */
   started(lane: Lane): void {
-    lane.originOffset = lane.records[0]!.place.originOffset;
+    lane.originOffset = lane.records.peek()!.place.originOffset;
     this.#enter(lane, 'running');
   }
 
@@ -258,7 +258,7 @@ export class Lanes {
     if (this.#hasMemory) return true;
     const slowSinceMs = this.#with.clock.monotonicMs() - slowMs;
     for (const lane of this.all)
-      if (!lane.isLagging && lane.records[0]!.sinceMs <= slowSinceMs) this.#memory.setLagging(lane);
+      if (!lane.isLagging && lane.records.peek()!.sinceMs <= slowSinceMs) this.#memory.setLagging(lane);
     return this.#hasMemory;
   }
 
@@ -287,7 +287,7 @@ export class Lanes {
   /** Finds the next state of a lane whose handler does not run. */
   #schedule(lane: Lane): void {
     const { retries } = this.#with;
-    const offset = lane.records[0]?.offset ?? lane.missing?.firstOffset;
+    const offset = lane.records.peek()?.offset ?? lane.missing?.firstOffset;
     if (offset !== lane.offset) {
       if (lane.hasRetry) retries.delete(lane.offset);
       lane.hasRetry = false;

@@ -1,3 +1,4 @@
+import { Queue } from '@commitlog/runtime';
 import { ApiError } from '../../errors.js';
 import { decodeStatus, fromStatus } from '../../status.js';
 import type { MessageSink } from '../outgoing.js';
@@ -23,7 +24,7 @@ export class ClientCall implements MessageSink {
   readonly #init: ClientCallInit;
   readonly #frames: CallFrames;
   readonly #responses: Inbox;
-  #queue: CallFrame[] = [];
+  readonly #queue = new Queue<CallFrame>();
   #socketBytes = 0;
   #isOver = false;
 
@@ -82,13 +83,13 @@ export class ClientCall implements MessageSink {
   finish(error: ApiError | undefined): void {
     if (this.#isOver) return;
     this.#isOver = true;
-    this.#queue = [];
+    this.#queue.clear();
     this.#responses.detach(error);
     this.#init.onEnd(error);
   }
 
   #send(frames: readonly CallFrame[]): void {
-    this.#queue.push(...frames);
+    for (const frame of frames) this.#queue.push(frame);
     while (this.#socketBytes < socketBytesMax && this.#queue.length > 0) {
       const { kind, body, onSent } = this.#queue.shift()!;
       const bytes = body?.length ?? 0;

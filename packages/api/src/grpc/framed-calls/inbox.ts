@@ -1,3 +1,4 @@
+import { Queue } from '@commitlog/runtime';
 import { ApiError } from '../../errors.js';
 import { smallBytesMax } from '../large-messages.js';
 import { type CallFrames, frameKinds, malformed } from './call-frames.js';
@@ -30,7 +31,7 @@ export class Inbox {
   readonly #init: InboxInit;
   /** Absent once the connection no longer waits for the reader. */
   #frames: CallFrames | undefined;
-  readonly #messages: Buffer[] = [];
+  readonly #messages = new Queue<Buffer>();
   #unreadBytes = 0;
   #large: LargeMessage | undefined;
   #end: { readonly error: ApiError | undefined } | undefined;
