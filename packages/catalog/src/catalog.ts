@@ -3,7 +3,7 @@ import type { SystemStore } from '@commitlog/cluster';
 import type { LimitUse } from '@commitlog/cluster/internal';
 import { pagesOf, revisionOf } from '@commitlog/cluster/internal';
 import { type Change, KvError } from '@commitlog/kv';
-import { defaultContentType, sleep } from '@commitlog/runtime';
+import { defaultContentType, Pace } from '@commitlog/runtime';
 import { Activation, type ActivationComponents } from './logs/activation.js';
 import { Creation } from './logs/creation.js';
 import { DeadLetterLogs } from './logs/dead-letter-logs.js';
@@ -174,8 +174,9 @@ export class SystemCatalog implements Catalog {
       ...(afterKey !== undefined && { after: afterKey }),
     });
     const logs: CatalogLog[] = [];
-    for (const [at, { key, value }] of entries.entries()) {
-      if (at % logsPerTurn === logsPerTurn - 1) await this.#pause();
+    const pace = new Pace({ clock: this.#with.clock }, logsPerTurn);
+    for (const { key, value } of entries) {
+      await pace.next();
       const id = isDeleted ? key.slice(key.lastIndexOf(' ') + 1) : textOf(value);
       const found = await this.#store.get(keys.log(id), ownCopy);
       const log = found && decodeLog(found);
@@ -396,18 +397,12 @@ export class SystemCatalog implements Catalog {
   }
 
   async *#entries(ids: Iterable<string>): AsyncGenerator<CatalogEntry, void, undefined> {
-    let read = 0;
+    const pace = new Pace({ clock: this.#with.clock }, logsPerTurn);
     for (const id of ids) {
-      read += 1;
-      if (read % logsPerTurn === 0) await this.#pause();
+      await pace.next();
       const entry = await readEntry(this.#store, id, { isCurrent: false });
       if (entry !== undefined) yield entryOf(entry);
     }
-  }
-
-  /** Lets other work run. */
-  #pause(): Promise<void> {
-    return sleep(0, this.#with.clock);
   }
 
   #read(id: string): Promise<StoredEntry | undefined> {

@@ -11,13 +11,12 @@ import {
 import { KafkaError, type KafkaErrorCode } from '@commitlog/kafka';
 import { KvError } from '@commitlog/kv';
 import { nodeOf } from '@commitlog/raft';
-import type { Clock, Logger } from '@commitlog/runtime';
+import { type Clock, type Logger, Pace } from '@commitlog/runtime';
 import type { KafkaBroker } from './brokers.js';
 import type { KafkaClient } from './client.js';
 import { kafkaErrorOf } from './errors.js';
 import { EarlierCoordinator, senderTo } from './group-forwarding.js';
 import type { KafkaNode } from './kafka-node.js';
-import { Pace } from './pace.js';
 import { requireTransactionalId, requireTransactions } from './transaction-access.js';
 
 export interface GroupComponents {

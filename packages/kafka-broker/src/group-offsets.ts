@@ -1,8 +1,8 @@
 import { type Commit, type Committed, kafkaLimits } from '@commitlog/groups/internal';
 import { errorCodes, type Handlers, type KafkaErrorCode, type RequestOf } from '@commitlog/kafka';
+import { Pace } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import { GroupCalls, type GroupComponents } from './group-calls.js';
-import { Pace } from './pace.js';
 import {
   byTopic,
   failedTopics,

@@ -1,11 +1,11 @@
 import { ApiError } from '@commitlog/api';
 import type { Session } from '@commitlog/broker';
 import { errorCodes, type Handlers, KafkaError } from '@commitlog/kafka';
+import { Pace } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import { readErrorOf } from './errors.js';
 import { type KafkaUncommitted, uncommittedOf } from './isolation.js';
 import { type EpochComponents, leaderEpochOf } from './leader-epochs.js';
-import { Pace } from './pace.js';
 import { type TopicRequestComponents, withDeadline } from './topic-requests.js';
 import { recordRulesOf } from './topic-settings.js';
 import { logOf, type Topic } from './topics.js';

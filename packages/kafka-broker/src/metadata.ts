@@ -1,13 +1,12 @@
 import { ApiError } from '@commitlog/api';
 import { errorCodes, type Handlers, KafkaError, type RequestOf, type ResponseOf } from '@commitlog/kafka';
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, Pace } from '@commitlog/runtime';
 import { clusterOperations, topicOperations } from './authorized-operations.js';
 import type { KafkaClient } from './client.js';
 import { kafkaErrorOf } from './errors.js';
 import type { FirstUse } from './first-use.js';
 import type { KafkaNode } from './kafka-node.js';
 import { leaderEpochOf } from './leader-epochs.js';
-import { Pace } from './pace.js';
 import { type KnownNodes, partitionOf } from './partition-leader.js';
 import type { ReplicaIds } from './replica-ids.js';
 import type { Topic } from './topics.js';

@@ -2,11 +2,10 @@ import type { NameResolver } from '@commitlog/broker';
 import { errorCodes, type Handlers, KafkaError, type ResponseOf } from '@commitlog/kafka';
 import { nodeOf } from '@commitlog/raft';
 import type { ServedLog } from '@commitlog/replicated-log';
-import type { Clock, DiskSpace } from '@commitlog/runtime';
+import { type Clock, type DiskSpace, Pace } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import { readErrorOf } from './errors.js';
 import type { KafkaNode } from './kafka-node.js';
-import { Pace } from './pace.js';
 import { logOf, type Topic } from './topics.js';
 
 export interface MonitoringComponents {

@@ -1,7 +1,7 @@
 import { errorCodes, KafkaError, type KafkaErrorCode } from '@commitlog/kafka';
+import type { Pace } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import { throwDenial } from './errors.js';
-import type { Pace } from './pace.js';
 import { logOf, type Topic } from './topics.js';
 
 export interface Indexed {

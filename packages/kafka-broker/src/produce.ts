@@ -11,11 +11,10 @@ import {
   type ResponseOf,
   sequenceNumberOf,
 } from '@commitlog/kafka';
-import { type Clock, sleep } from '@commitlog/runtime';
+import { type Clock, Pace, sleep } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import { appendErrorOf, recordErrorsOf } from './errors.js';
 import { type Admitted, FailedBatches } from './failed-batches.js';
-import { Pace } from './pace.js';
 import { recordRulesOf } from './topic-settings.js';
 import { logOf, type Topic } from './topics.js';
 import { requireTransactions } from './transaction-access.js';

@@ -2,10 +2,9 @@ import { setMaxListeners } from 'node:events';
 import { ApiError } from '@commitlog/api';
 import type { Broker, Session } from '@commitlog/broker';
 import { KafkaError } from '@commitlog/kafka';
-import { type Clock, withTimeout } from '@commitlog/runtime';
+import { type Clock, Pace, withTimeout } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import { kafkaErrorOf } from './errors.js';
-import { Pace } from './pace.js';
 
 export interface TopicRequestComponents {
   readonly broker: Pick<Broker, 'session'>;

@@ -2,9 +2,8 @@ import { defaultLog, isLogName } from '@commitlog/api';
 import type { NamedLogs, NameResolver } from '@commitlog/broker';
 import { traitsOf } from '@commitlog/broker/internal';
 import { KafkaError } from '@commitlog/kafka';
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, Pace } from '@commitlog/runtime';
 import { readErrorOf, throwDenial } from './errors.js';
-import { Pace } from './pace.js';
 
 /** A partitioned log, or a plain log as a topic with one partition. Its name has no slash. */
 export type Topic = NamedLogs;

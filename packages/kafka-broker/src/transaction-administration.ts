@@ -1,8 +1,8 @@
 import type { TransactionState, TransactionStatus } from '@commitlog/groups/internal';
 import { errorCodes, type Handlers, KafkaError } from '@commitlog/kafka';
+import { Pace } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import { GroupCalls, type GroupComponents } from './group-calls.js';
-import { Pace } from './pace.js';
 import { byTopic, partitionOfLog } from './partition-logs.js';
 
 const stateNames: Readonly<Record<TransactionState, string>> = {

@@ -10,10 +10,9 @@ import {
   type ResponseOf,
 } from '@commitlog/kafka';
 import { randomProducerId } from '@commitlog/replicated-log';
-import type { Random } from '@commitlog/runtime';
+import { Pace, type Random } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import { type Answered, GroupCalls, type GroupComponents } from './group-calls.js';
-import { Pace } from './pace.js';
 import { byTopic, failedTopics, type Indexed, type Located, locatePartitions } from './partition-logs.js';
 import { claimOf } from './transaction-access.js';
 

@@ -39,6 +39,7 @@ export type { Logger } from './logger.js';
 export { defaultContentType, isJson, mediaTypeOf } from './media-type.js';
 export type { Address, ByteStream, DatagramSocket, Datagrams, StreamListener, Streams } from './network.js';
 export { NewFiles } from './new-files.js';
+export { Pace } from './pace.js';
 export {
   byteUnits,
   clearerUnit,

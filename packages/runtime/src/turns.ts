@@ -1,14 +1,14 @@
-import { type Clock, sleep } from './clock.js';
+import type { Clock } from './clock.js';
+import { Pace } from './pace.js';
 
 const itemsPerTurn = 1000;
 
 /** Visits many items with pauses, so that timers and sockets are served meanwhile. */
 export async function visitInTurns<T>(items: Iterable<T>, clock: Clock, visit: (item: T) => void): Promise<void> {
-  let visited = 0;
+  const pace = new Pace({ clock }, itemsPerTurn);
   for (const item of items) {
     visit(item);
-    visited += 1;
-    if (visited % itemsPerTurn === 0) await sleep(0, clock);
+    if (!pace.tryNext()) await pace.next();
   }
 }
 

@@ -1,7 +1,7 @@
 import { ApiError, requireLogName } from '@commitlog/api';
 import type { Call, NamedLogs } from '@commitlog/broker';
 import type { StreamAction } from '@commitlog/http';
-import { sleep, TaskLimit } from '@commitlog/runtime';
+import { Pace } from '@commitlog/runtime';
 import type { ConsoleRequest } from './request.js';
 
 /** The log that the parameters `log` and `log-id` name. */
@@ -57,13 +57,6 @@ export async function inTurns<Partition, Result>(
   { clock }: ConsoleRequest,
   work: (partition: Partition, index: number) => Promise<Result>,
 ): Promise<Result[]> {
-  const limit = new TaskLimit(concurrentMax);
-  const results = partitions.map((partition, index) =>
-    limit.run(async () => {
-      // Answers from memory never wait, and would hold up appends and heartbeats.
-      if (index >= concurrentMax) await sleep(0, clock);
-      return await work(partition, index);
-    }),
-  );
-  return await Promise.all(results);
+  const pace = new Pace({ clock }, concurrentMax);
+  return await Promise.all(partitions.map((partition, index) => pace.run(() => work(partition, index))));
 }

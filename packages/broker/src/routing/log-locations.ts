@@ -2,7 +2,7 @@ import { ApiError, requireLogName } from '@commitlog/api';
 import type { CatalogEntry } from '@commitlog/catalog';
 import { groupOf, logsPerTurn, parsePartition, preferredLeader } from '@commitlog/catalog/internal';
 import { nodeOf } from '@commitlog/raft';
-import { type Clock, sleep, type Timer } from '@commitlog/runtime';
+import { type Clock, Pace, type Timer } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';
 import { withCatalog } from '../calls/catalog-errors.js';
 import { locatingActions, Permissions } from '../calls/permissions.js';
@@ -46,9 +46,9 @@ export async function locateLogs(
   if (logs === undefined) throw new ApiError('UNIMPLEMENTED', 'a node runs a release that has only one log');
   const search = new Search(logs, caller, isForAppend, components);
   const locations: Promise<LogLocation | ApiError>[] = [];
-  for (const [at, name] of names.entries()) {
-    // Let other work run.
-    if (at % logsPerTurn === logsPerTurn - 1) await sleep(0, components.clock);
+  const pace = new Pace({ clock: components.clock }, logsPerTurn);
+  for (const name of names) {
+    if (!pace.tryNext()) await pace.next();
     const location = withCatalog(() => search.locate(name), name).catch((error: unknown) =>
       refusal(components.router.appendError(error, name, caller)),
     );

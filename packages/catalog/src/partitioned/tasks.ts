@@ -1,6 +1,6 @@
 import type { SystemStore } from '@commitlog/cluster';
 import { KvError } from '@commitlog/kv';
-import { type Clock, sleep } from '@commitlog/runtime';
+import { type Clock, Pace } from '@commitlog/runtime';
 import { CatalogError } from '../records/catalog-error.js';
 import { logsPerTurn, prefixes } from '../records/catalog-records.js';
 import type { Cancellation, PartitionedLog } from '../records/catalog-types.js';
@@ -164,8 +164,9 @@ export async function mapPartitions<Result>(
   read: (index: number) => Promise<Result>,
 ): Promise<Result[]> {
   const results: Result[] = [];
+  const pace = new Pace({ clock }, logsPerTurn);
   for (let index = 0; index < count; index += 1) {
-    if (index % logsPerTurn === logsPerTurn - 1) await sleep(0, clock);
+    await pace.next();
     results.push(await read(index));
   }
   return results;

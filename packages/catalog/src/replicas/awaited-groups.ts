@@ -1,6 +1,6 @@
 import type { SystemStore } from '@commitlog/cluster';
 import { pagesOf } from '@commitlog/cluster/internal';
-import { type Clock, sleep, TaskLimit, untilAborted } from '@commitlog/runtime';
+import { type Clock, Pace, TaskLimit, untilAborted } from '@commitlog/runtime';
 import { isUnderReplicated, isVoting, spareVoters } from '../placement/logs-health.js';
 import type { Nodes } from '../placement/placement.js';
 import { entryOf, logsPerTurn, memberOf, prefixes, readEntry } from '../records/catalog-records.js';
@@ -92,9 +92,9 @@ export class AwaitedGroups {
       this.#hasForgotten = forgotten.size > 0;
     }
     const entries: CatalogEntry[] = [];
-    for (const [at, id] of [...ids].entries()) {
-      if (at % logsPerTurn === logsPerTurn - 1) await sleep(0, clock);
-      signal.throwIfAborted();
+    const pace = new Pace({ clock, signal }, logsPerTurn);
+    for (const id of [...ids]) {
+      await pace.next();
       const stored = await readEntry(store, id, { isCurrent: false });
       if (stored !== undefined && stored.log.state !== 'purged') entries.push(entryOf(stored));
     }

@@ -1,5 +1,5 @@
 import type { SystemStore } from '@commitlog/cluster';
-import { type Clock, sleep } from '@commitlog/runtime';
+import { type Clock, Pace } from '@commitlog/runtime';
 import { keys, logsPerTurn, ownCopy } from '../records/catalog-records.js';
 import type { CatalogLog } from '../records/catalog-types.js';
 
@@ -38,8 +38,9 @@ export class CarriedIndex {
    * up by a snapshot of the catalog may have missed their deletion.
    */
   async prune(store: SystemStore, clock: Clock, onForgotten?: (log: CatalogLog) => void): Promise<void> {
-    for (const [at, log] of [...this.#logs.values()].entries()) {
-      if (at % logsPerTurn === logsPerTurn - 1) await sleep(0, clock);
+    const pace = new Pace({ clock }, logsPerTurn);
+    for (const log of [...this.#logs.values()]) {
+      await pace.next();
       if ((await store.get(keys.log(log.id), ownCopy)) !== undefined) continue;
       this.forget(log.id);
       onForgotten?.(log);

@@ -11,7 +11,7 @@ import {
   Reserve,
   type ServedLog,
 } from '@commitlog/replicated-log';
-import { type Repetition, repeat, sleep, TaskLimit, untilAborted } from '@commitlog/runtime';
+import { Pace, type Repetition, repeat, sleep, TaskLimit, untilAborted } from '@commitlog/runtime';
 import {
   entryOf,
   isForksOnly,
@@ -413,8 +413,9 @@ export class Replicas {
   /** A log with a replica on this node disappears if it is purged while the node is removed. */
   async #closeForgotten(): Promise<void> {
     const { store, clock } = this.#with;
-    for (const [at, { described: log }] of [...this.#logs.values()].entries()) {
-      if (at % logsPerTurn === logsPerTurn - 1) await sleep(0, clock);
+    const pace = new Pace({ clock }, logsPerTurn);
+    for (const { described: log } of [...this.#logs.values()]) {
+      await pace.next();
       const key = keys.log(log.id);
       // This node's copy may be older than the log, so the leader confirms that it is gone.
       const found = (await store.get(key, ownCopy)) ?? (await store.get(key));

@@ -2,7 +2,7 @@ import { lettersNameOf, partitionName, sourceNameOf } from '@commitlog/api';
 import type { CatalogLog } from '@commitlog/catalog';
 import { decodeLog, keys, ownCopy, partitionedNameOf } from '@commitlog/catalog/internal';
 import type { SystemStore } from '@commitlog/cluster';
-import { type Clock, sleep } from '@commitlog/runtime';
+import { type Clock, Pace } from '@commitlog/runtime';
 import type { IndexedLog } from '../logs/log-index.js';
 import { type ConsumeRules, isPrefix } from '../logs/selections.js';
 import { isBacklog, subscribersOf } from '../logs/subscriptions.js';
@@ -41,6 +41,7 @@ export async function* waitingLogs(
 ): AsyncGenerator<{ readonly group: string; readonly log: string }, void, undefined> {
   const sorted = logs.toSorted((one, other) => (one.name < other.name ? -1 : 1));
   const sources = new Map<string, CatalogLog | undefined>();
+  const pace = new Pace({ clock }, pageLogs);
   let checked = 0;
   for (const group of groups) {
     const { subscriptions = [] } = group.record;
@@ -50,7 +51,7 @@ export async function* waitingLogs(
       if (group.begun.has(log.id)) continue;
       checked += 1;
       if (checked > keysMax.existingGroup) return;
-      if (checked % pageLogs === 0) await sleep(0, clock);
+      if (!pace.tryNext()) await pace.next();
       if (log.deadLettersOf !== undefined && !sources.has(log.deadLettersOf)) {
         const source = await store.get(keys.log(log.deadLettersOf), ownCopy);
         sources.set(log.deadLettersOf, source && decodeLog(source));

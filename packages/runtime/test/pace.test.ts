@@ -1,5 +1,5 @@
-import type { Clock } from '@commitlog/runtime';
 import { expect, it } from 'vitest';
+import type { Clock } from '../src/clock.js';
 import { Pace } from '../src/pace.js';
 
 /** Queues 100 items, ten for each turn. `turn` returns those that were worked on so far. */
@@ -35,4 +35,23 @@ it('skips the other items when the connection has closed', async () => {
   connection.abort('closed');
   for (let turns = 0; turns < 11; turns += 1) expect(await turn()).toEqual(done);
   expect((await all).at(-1)).toEqual({ status: 'rejected', reason: 'closed' });
+});
+
+it('lets callers that arrive together continue a few at a time, in order', async () => {
+  const timers: (() => void)[] = [];
+  const clock = { after: (_: number, run: () => void) => timers.push(run) && { cancel() {} } } as unknown as Clock;
+  const pace = new Pace({ clock }, 3);
+  const continued: number[] = [];
+  for (let at = 0; at < 8; at += 1) void pace.next().then(() => continued.push(at));
+  const turns: number[][] = [];
+  for (let turn = 0; turn < 3; turn += 1) {
+    await new Promise(setImmediate);
+    turns.push(continued.splice(0));
+    for (const run of timers.splice(0)) run();
+  }
+  expect(turns).toEqual([
+    [0, 1],
+    [2, 3, 4],
+    [5, 6, 7],
+  ]);
 });
