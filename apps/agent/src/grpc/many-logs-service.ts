@@ -11,7 +11,7 @@ import {
 } from '@commitlog/api';
 import type { Broker } from '@commitlog/broker';
 import type { Followers } from '@commitlog/cluster/internal';
-import { type Clock, untilAborted } from '@commitlog/runtime';
+import { type Clock, Pace, untilAborted } from '@commitlog/runtime';
 import type { AppendObserver } from '../observability/request-metrics.js';
 import { acceptedSlices } from './blanks.js';
 import { Answers, handleBundle } from './bundles.js';
@@ -37,6 +37,8 @@ export interface ManyLogsServiceComponents extends Listener {
 const locatedMax = 1000;
 /** Maximum number of open reads on one stream. */
 const readsMax = 10_000;
+/** Number of reads of a stream that begin in one turn of the event loop: about 10 ms of work. */
+const readsPerTurn = 32;
 /** Maximum size of the responses that all reads of a stream prepare at the same time, in bytes. */
 const preparedBytesMax = 64 * 1024 * 1024;
 
@@ -153,6 +155,7 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
     const { signal } = context;
     // Its reads wait in one queue, so that many of them cannot exceed the quota.
     const announced = broker.throttle('announcedRead', context);
+    const pace = new Pace({ clock: this.#with.clock }, readsPerTurn);
     // One listener serves all reads of the call.
     signal.addEventListener('abort', () => {
       for (const read of reads.values()) read.end(signal.reason);
@@ -182,6 +185,8 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
       });
       try {
         if (reads.size > readsMax) throw new ApiError('OVERLOADED', `a stream has at most ${readsMax} reads`);
+        await pace.next();
+        read.signal.throwIfAborted();
         const { responseBytesMax } = request;
         const shareBytes = Math.floor(preparedBytesMax / reads.size);
         const shared = { ...request, responseBytesMax: Math.min(responseBytesMax || shareBytes, shareBytes) };

@@ -3,7 +3,7 @@ import type { AppendOptions, Call, Caller, ReadOptions } from '@commitlog/broker
 import { brokerWith } from '@commitlog/broker/test/test-broker.js';
 import { nodeClock } from '@commitlog/runtime/node';
 import { SimulatedClock } from '@commitlog/simulation';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { ManyLogsService } from '../../src/grpc/many-logs-service.js';
 
 type Components = ConstructorParameters<typeof ManyLogsService>[0];
@@ -244,6 +244,7 @@ it('makes the responses smaller while there are many reads', async () => {
   const begin = (number: number) =>
     ReadManyRequest.fromPartial({ number: BigInt(number), action: { $case: 'read', value } });
   for (let number = 1; number <= 1024; number += 1) await client.send(begin(number));
+  await expect.poll(() => sizes.length).toBe(1024);
   expect([sizes[0], sizes[1023]]).toEqual([256 * 1024, 64 * 1024]);
   call.abort();
   client.end();
@@ -253,7 +254,8 @@ it('makes the responses smaller while there are many reads', async () => {
 it('holds many reads to one quota, and keeps telling those that wait', async () => {
   const clock = new SimulatedClock();
   const slice = { bytes: Buffer.alloc(1_000_000), nextOffset: 1, endOffset: 1 };
-  const service = serviceWith({ read: () => [slice] }, brokerWith({ clock, rateOf: () => 1_000_000 }));
+  const read = vi.fn<Fake>(() => [slice]);
+  const service = serviceWith({ read }, brokerWith({ clock, rateOf: () => 1_000_000 }));
   const client = stream<manyLogsV1.ReadManyRequest, manyLogsV1.ReadManyResponse>();
   const call = new AbortController();
   const context = { ...contextOf(call.signal), deadlineMs: Number.POSITIVE_INFINITY };
@@ -262,6 +264,7 @@ it('holds many reads to one quota, and keeps telling those that wait', async () 
   for (let number = 1n; number <= 40n; number += 1n) {
     await client.send(ReadManyRequest.fromPartial({ number, action: { $case: 'read', value } }));
   }
+  await expect.poll(() => read).toHaveBeenCalledTimes(40);
   for (let seconds = 0; seconds < 24; seconds += 0.5) {
     clock.advance(500);
     await client.send();
@@ -274,4 +277,26 @@ it('holds many reads to one quota, and keeps telling those that wait', async () 
   call.abort();
   client.end();
   await done;
+});
+
+it('begins many reads over several turns, and skips those that were cancelled meanwhile', async () => {
+  const begun: string[] = [];
+  const service = serviceWith({
+    async *read({ log }: Call) {
+      begun.push(log);
+      yield* [];
+    },
+  });
+  const client = stream<manyLogsV1.ReadManyRequest, manyLogsV1.ReadManyResponse>();
+  const done = service.readMany(client.requests, contextOf(new AbortController().signal), client.responses);
+  const logs = Array.from({ length: 500 }, (_, at) => `log-${at}`);
+  const messages = logs.map((log, at) =>
+    ReadManyRequest.fromPartial({ number: BigInt(at), action: { $case: 'read', value: { log } } }),
+  );
+  messages.push({ number: 499n, action: { $case: 'cancel', value: true } });
+  await client.send({ number: 0n, action: { $case: 'bundle', value: { messages } } });
+  expect(begun.length).toBeLessThan(100);
+  client.end();
+  await done;
+  expect(begun).toEqual(logs.slice(0, 499));
 });

@@ -331,8 +331,18 @@ export class LogScope {
     const { clock, random, readObserver: observer } = this.components;
     const isConnected = (): boolean => connections.cluster.connected.size > 0;
     const prefersLeader = (address: string): boolean => connections.prefersLeader(address);
-    const { zone } = connections;
-    return { client: calls, directory, isConnected, prefersLeader, zone, clock, random, ...(observer && { observer }) };
+    const { zone, readStarts: starts } = connections;
+    return {
+      client: calls,
+      starts,
+      directory,
+      isConnected,
+      prefersLeader,
+      zone,
+      clock,
+      random,
+      ...(observer && { observer }),
+    };
   }
 
   get isClosed(): boolean {

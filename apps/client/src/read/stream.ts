@@ -26,6 +26,7 @@ import type { ReadFrom } from '../public/reading.js';
 import type { BatchPlace } from '../public/record.js';
 import type { LogCalls } from '../shared/shared-calls.js';
 import { LeaderPreference, type LeaderPreferenceComponents } from './leader-preference.js';
+import type { ReadStart, ReadStarts } from './read-starts.js';
 import { ZonePreference } from './zone-preference.js';
 
 export interface BatchStreamInit {
@@ -56,6 +57,8 @@ export interface BatchStreamInit {
 
 export interface ReadComponents extends LeaderPreferenceComponents {
   readonly client: Pick<LogCalls, 'read'>;
+  /** Shared by all reads of the client. */
+  readonly starts: ReadStarts;
   readonly directory: Directory;
   /** Whether there is a connection to any server of the cluster. */
   readonly isConnected: () => boolean;
@@ -177,6 +180,9 @@ export class BatchStream {
     if (zone !== undefined) await untilAborted(zone.untilInformed(), signal).catch(() => {});
     this.#silentSinceMs = this.#with.clock.monotonicMs();
     for (let isFirst = true; !signal.aborted; isFirst = false) {
+      const start = this.#with.starts.enter();
+      if (start.turn !== undefined) await this.#awaitTurn(start);
+      if (signal.aborted) return start.end();
       const attempt = new AbortController();
       const abort = (): void => attempt.abort();
       signal.addEventListener('abort', abort, { once: true });
@@ -194,6 +200,7 @@ export class BatchStream {
         this.#movingTo = undefined;
         for await (const response of responses) {
           timer.cancel();
+          start.answered();
           if (response.pauseMs !== undefined) {
             // A quota holds the records back. That time does not count towards the deadline.
             this.#silentSinceMs = this.#with.clock.monotonicMs() + response.pauseMs;
@@ -231,6 +238,7 @@ export class BatchStream {
         if (isSilent && isWaiting && this.#leftMs() > 0) continue;
         failure = isSilent ? unanswered() : failureOf(error);
       } finally {
+        start.end();
         timer.cancel();
         signal.removeEventListener('abort', abort);
         unwatch?.();
@@ -240,6 +248,15 @@ export class BatchStream {
       if (this.#with.clock.monotonicMs() - beganMs > stableMs) this.#backoff.reset();
       if (!signal.aborted) await this.#recover(failure);
     }
+  }
+
+  /** While the servers answer the reads before this one, its wait does not use up the deadline. */
+  async #awaitTurn({ turn, end }: ReadStart): Promise<void> {
+    const { signal } = this.#init;
+    signal.addEventListener('abort', end, { once: true });
+    const busyMs = await turn!;
+    signal.removeEventListener('abort', end);
+    if (this.#silentSinceMs !== undefined) this.#silentSinceMs += busyMs;
   }
 
   #request(isFirst: boolean): logV1.ReadRequest {

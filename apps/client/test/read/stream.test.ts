@@ -3,6 +3,7 @@ import { encodeBlank, stampBatch } from '@commitlog/record';
 import { sleep } from '@commitlog/runtime';
 import { expect, test } from 'vitest';
 import type { Directory } from '../../src/cluster/directory.js';
+import { ReadStarts } from '../../src/read/read-starts.js';
 import { BatchStream } from '../../src/read/stream.js';
 import { SeededRandom, VirtualClock } from '../append/network.js';
 
@@ -29,6 +30,7 @@ test.each([
           throw new ApiError('UNAVAILABLE', 'the cause');
         },
       },
+      starts: new ReadStarts(clock),
       directory: { refresh() {} } as unknown as Directory,
       random: new SeededRandom(1),
       clock,
@@ -62,6 +64,7 @@ test('waits beyond its deadline while the server announces pauses, and not after
           await sleep(60_000, clock, how.signal);
         },
       },
+      starts: new ReadStarts(clock),
       directory: { refresh() {} } as unknown as Directory,
       ...{ random: new SeededRandom(1), clock, isConnected: () => true, prefersLeader: () => false },
     },
@@ -94,6 +97,7 @@ test.each([
           throw new ApiError('CANCELLED', 'the read was cancelled');
         },
       },
+      starts: new ReadStarts(clock),
       directory: { refresh() {} } as unknown as Directory,
       ...{ random: new SeededRandom(1), clock, isConnected: () => true, prefersLeader: () => false },
       observer: {
@@ -146,6 +150,7 @@ test('ends at the first confirmed end, although some transaction is always open'
           }
         },
       },
+      starts: new ReadStarts(clock),
       directory: { refresh() {} } as unknown as Directory,
       ...{ random: new SeededRandom(1), clock, isConnected: () => true, prefersLeader: () => false },
     },

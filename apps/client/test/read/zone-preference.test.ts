@@ -4,6 +4,7 @@ import { untilAborted } from '@commitlog/runtime';
 import { expect, onTestFinished, test } from 'vitest';
 import { answerOf, Directory } from '../../src/cluster/directory.js';
 import { ZoneServers } from '../../src/cluster/zone-servers.js';
+import { ReadStarts } from '../../src/read/read-starts.js';
 import { BatchStream } from '../../src/read/stream.js';
 import { SharedCalls } from '../../src/shared/shared-calls.js';
 import { SeededRandom, VirtualClock } from '../append/network.js';
@@ -57,6 +58,7 @@ function following(zoneName: string, { connected = all, prefersLeader = false, e
     {
       ...{ client: calls.callsOf(cluster), directory: cluster, zone, random: new SeededRandom(1), clock },
       ...{ isConnected: () => true, prefersLeader: () => prefersLeader },
+      starts: new ReadStarts(clock),
     },
   );
   const offsets: number[] = [];
