@@ -9,3 +9,4 @@ export type { KvStoreComponents, KvStoreSettings } from './settings.js';
 export { KvStorage, type KvStorageSettings } from './storage/kv-storage.js';
 export { readStoredKeys, readStoredState, type StoredState } from './stored-keys.js';
 export type * from './types.js';
+export { openWritesMax } from './validation.js';

@@ -6,8 +6,8 @@ import type { Operation, RequestId, Transaction } from './types.js';
 const keyLengthMax = 1024;
 /** Maximum number of conditions, and of operations in each branch of a transaction. */
 const operationsMax = 1024;
-/** Maximum number of writes of a session that are in flight. */
-const openWritesMax = 1024;
+/** Maximum number of writes of a session, from the oldest one without an answer to the newest. */
+export const openWritesMax = 1024;
 
 const none: readonly never[] = [];
 const loneSurrogate = /\p{Surrogate}/u;

@@ -14,6 +14,7 @@ import {
 import { type Clock, untilAborted, type Wakeup } from '@commitlog/runtime';
 import { requireOpen, type SystemLeader, type SystemPeer } from './system-leader.js';
 import type { SystemReadOptions, SystemStore } from './system-store.js';
+import { WriteWindow } from './write-window.js';
 
 export interface SystemClientComponents {
   /** This node's member; `undefined` until it is open. */
@@ -36,18 +37,10 @@ const againMs = 50;
 /** Errors after which another attempt may succeed. */
 const passing: ReadonlySet<KvErrorCode> = new Set(['not-leader', 'unavailable', 'unknown']);
 
-/** A session of the store, which numbers the writes of this node. */
-interface StoreSession {
-  readonly id: number;
-  last: number;
-  /** The numbers of the writes without an answer. */
-  readonly open: Set<number>;
-}
-
 /** The cluster's key-value store on this node. Repeats calls while the leader changes. */
 export class SystemClient implements SystemStore {
   readonly #with: SystemClientComponents;
-  #session: Promise<StoreSession> | undefined;
+  #session: Promise<WriteWindow> | undefined;
   /** Number of reads that have outlasted `fullReadMsMax`, and still wait for this member. */
   #overdueReads = 0;
 
@@ -84,20 +77,16 @@ export class SystemClient implements SystemStore {
     for (;;) {
       const current = this.#currentSession();
       const session = await untilAborted(current, signal);
-      session.last += 1;
-      const sequence = session.last;
-      session.open.add(sequence);
+      const endMs = this.#endMs;
+      const written = session.run((requestOf) =>
+        this.#repeated(() => this.#with.leader.transact(transaction, requestOf(), signal), signal, endMs),
+      );
       try {
-        return await this.#repeated(() => {
-          const request = { session: session.id, sequence, firstOpen: Math.min(...session.open) };
-          return this.#with.leader.transact(transaction, request, signal);
-        }, signal);
+        return await untilAborted(written, signal);
       } catch (error) {
         // This node has written nothing for an hour, and nothing now.
         if (!(error instanceof KvError && error.code === 'session-expired')) throw error;
         if (this.#session === current) this.#session = undefined;
-      } finally {
-        session.open.delete(sequence);
       }
     }
   }
@@ -132,11 +121,9 @@ export class SystemClient implements SystemStore {
   }
 
   /** All writes share a session. If it cannot be opened, the next write tries again. */
-  #currentSession(): Promise<StoreSession> {
+  #currentSession(): Promise<WriteWindow> {
     if (this.#session === undefined) {
-      const opening = this.#repeated(() => this.#with.leader.openSession()).then((id) => {
-        return { id, last: 0, open: new Set<number>() };
-      });
+      const opening = this.#repeated(() => this.#with.leader.openSession()).then((id) => new WriteWindow(id));
       this.#session = opening;
       opening.catch(() => {
         if (this.#session === opening) this.#session = undefined;
@@ -145,14 +132,19 @@ export class SystemClient implements SystemStore {
     return this.#session;
   }
 
+  /** When a call that begins now has taken too long. */
+  get #endMs(): number {
+    return this.#with.clock.monotonicMs() + answerMsMax;
+  }
+
   /**
-   * Repeats a call until it succeeds, fails for good, or has taken too long.
+   * Repeats a call until it succeeds, fails for good, or has taken too long. It makes one attempt
+   * in any case.
    *
    * @throws KvError `unknown` if an earlier attempt may have taken effect
    */
-  async #repeated<T>(call: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+  async #repeated<T>(call: () => Promise<T>, signal?: AbortSignal, endMs = this.#endMs): Promise<T> {
     const { clock, wakeup } = this.#with;
-    const endMs = clock.monotonicMs() + answerMsMax;
     let isPerhapsWritten = false;
     for (;;) {
       signal?.throwIfAborted();

@@ -17,7 +17,8 @@ export type SystemStore = Pick<Store, 'range' | 'watch'> & {
   /** See {@link Store.version}. Without it, no read is cached. */
   version?(): symbol | undefined;
   /**
-   * Takes effect at most once, although this node repeats it until it has an answer.
+   * Takes effect at most once, although this node repeats it until it has an answer. Any number
+   * of calls may run at the same time.
    *
    * @throws KvError as {@link Store.transact} does; the signal's reason
    */

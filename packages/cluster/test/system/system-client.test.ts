@@ -117,3 +117,30 @@ it('asks the leader if a full disk keeps its member behind, and the caller allow
   await expect(system.result(client.get('a'))).rejects.toThrow('the disk of this node is full');
   await expect(system.result(client.get('b', { mayAskLeader: true }))).rejects.toThrow('the disk of this node is full');
 });
+
+it('lets writes wait for room in the window of its session', async () => {
+  const { promise: released, resolve: release } = Promise.withResolvers<void>();
+  let asked = 0;
+  const { system, client } = await clientOf((ask) => {
+    asked += 1;
+    return asked === 1 ? released.then(ask) : ask();
+  });
+  const abort = new AbortController();
+  const writes = Promise.all(Array.from({ length: 1500 }, (_, at) => client.transact(put(`key ${at}`))));
+  const givenUp = client.transact(put('given up'), { signal: abort.signal });
+  // The window begins at the oldest write without an answer, however many others have one.
+  await system.pass(1000);
+  expect(asked).toBe(1024);
+  abort.abort(new Error('enough'));
+  await expect(givenUp).rejects.toThrow('enough');
+  release();
+  expect(new Set((await system.result(writes)).map(({ revision }) => revision)).size).toBe(1500);
+  expect(await system.result(client.get('given up'))).toBeUndefined();
+});
+
+it('gives up on waiting writes as early as on the others', async () => {
+  const { system, client } = await clientOf(() => Promise.reject(new KvError('not-leader', 'no leader')));
+  const outcomes = await system.result(Promise.allSettled(Array.from({ length: 1100 }, () => client.transact({}))));
+  expect(outcomes.at(-1)).toMatchObject({ reason: { code: 'not-leader' } });
+  expect(system.clock.monotonicMs()).toBeLessThan(20_000);
+});
