@@ -52,16 +52,15 @@ export class CoordinatorFence {
   /**
    * Writes, if no other node has taken over. Large changes take several transactions.
    *
-   * @returns the revision of the first one
+   * @returns the revision of each operation
    * @throws KvError `not-leader` if another node has taken over
    */
-  async write(operations: readonly Operation[]): Promise<number> {
+  async write(operations: readonly Operation[]): Promise<readonly number[]> {
     const condition = { key: groupKeys.coordinator, modRevision: this.#revision! };
-    const results = await Promise.all(
-      partsOf(operations, this.#operationsMax).map((part) => this.#store.transact({ if: [condition], do: part })),
-    );
+    const parts = partsOf(operations, this.#operationsMax);
+    const results = await Promise.all(parts.map((part) => this.#store.transact({ if: [condition], do: part })));
     if (results.some(({ succeeded }) => !succeeded)) throw replaced();
-    return results[0]!.revision;
+    return parts.flatMap((part, at) => part.map(() => results[at]!.revision));
   }
 
   /**

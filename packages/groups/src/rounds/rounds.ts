@@ -4,11 +4,11 @@ import type { SystemStore } from '@commitlog/cluster';
 import type { LimitUse } from '@commitlog/cluster/internal';
 import { pagesOf } from '@commitlog/cluster/internal';
 import type { Operation } from '@commitlog/kv';
-import type { Clock, Logger } from '@commitlog/runtime';
+import { type Clock, type Logger, Pace } from '@commitlog/runtime';
 import { isPurged, type LogIndex } from '../logs/log-index.js';
 import { remember, subscriptionLimits } from '../logs/subscriptions.js';
 import { emptyRoster } from '../state/classic-members.js';
-import { Group, type StoredParts } from '../state/group.js';
+import { Group, type GroupInit, type StoredParts } from '../state/group.js';
 import {
   decodeCursor,
   decodeGroup,
@@ -236,17 +236,9 @@ export class Rounds {
     /** The groups that take part, with their records before the round. */
     const records = new Map<Group, StoredGroup>();
     const inherited = this.#fence.isHeld ? [] : await this.#takeOver(records);
-    const creators = new Map<string, Waiting | undefined>();
-    for (const step of steps) {
-      for (const name of step.groups) creators.set(name, step.isCreating ? step : creators.get(name));
-    }
-    const problems = new Map<string, ApiError>();
-    await Promise.all(
-      [...creators].map(async ([name, creator]) => {
-        const problem = await this.#load(name, creator);
-        if (problem !== undefined) problems.set(name, problem);
-      }),
-    );
+    const names = new Set(steps.flatMap((step) => step.groups));
+    await this.#load(names);
+    const problems = await this.#create(steps);
     const find: FindGroup = (name) => {
       const problem = problems.get(name);
       if (problem !== undefined) throw problem;
@@ -255,7 +247,7 @@ export class Rounds {
     };
     const claims = await this.#claimRoom(steps, find);
     const nowMs = clock.monotonicMs();
-    this.#include(creators.keys(), records);
+    this.#include(names, records);
     const outcomes = steps.map((step) => {
       const claim = claims.get(step);
       if (claim instanceof ApiError) return { error: claim };
@@ -298,7 +290,7 @@ export class Rounds {
   async #moveCursors(records: Map<Group, StoredGroup>): Promise<void> {
     const { table } = this.#with;
     const names = table.committedGroups;
-    await Promise.all(Array.from(names, (name) => this.#load(name, undefined)));
+    await this.#load(names);
     this.#include(names, records);
     for (const { name, commits, owner } of table.takeCommitted()) {
       const group = this.#groups.get(name);
@@ -376,35 +368,64 @@ export class Rounds {
     return [];
   }
 
-  /** Reads a group into memory. @returns why it cannot be created */
-  async #load(name: string, creator: Waiting | undefined): Promise<ApiError | undefined> {
-    if (this.#groups.has(name)) return undefined;
-    const { store, clock, index, table, memberTimeoutMs = memberTimeoutMsDefault } = this.#with;
-    const found = await store.get(groupKeys.group(name));
-    if (found === undefined && creator === undefined) return undefined;
-    if (found === undefined && !isNativeGroupName(name) && this.#with.hasKafka?.() === false) return notUpgraded(name);
-    if (found === undefined) {
-      const growth = { group: name, need: await this.#needToCreate(name), sizes: [1] };
-      if (!(await this.#hasRoom(growth))) return noRoom(growth);
+  /** Reads those of the groups into memory that exist. */
+  async #load(names: Iterable<string>): Promise<void> {
+    const { store, clock } = this.#with;
+    const load = async (name: string): Promise<void> => {
+      const found = await store.get(groupKeys.group(name));
+      if (found === undefined) return;
+      const stored = await this.#partsOf(name);
+      const group = this.#groupOf({ name, record: decodeGroup(found), createRevision: found.createRevision }, stored);
+      for (const log of stored.cursors.keys()) if (await isPurged(log, this.#with)) group.forget(log);
+      this.#groups.set(name, group);
+    };
+    const pace = new Pace({ clock });
+    const missing = [...names].filter((name) => !this.#groups.has(name));
+    // After a failure, no read may still be running: it would add its group to a later round.
+    const outcomes = await Promise.allSettled(missing.map((name) => pace.run(() => load(name))));
+    for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
+  }
+
+  /** Creates the steps' missing groups in one write. @returns why the others cannot be created */
+  async #create(steps: readonly Waiting[]): Promise<ReadonlyMap<string, ApiError>> {
+    const records = new Map<string, StoredGroup>();
+    const problems = new Map<string, ApiError>();
+    const createdMs = this.#with.clock.wallMs();
+    for (const { groups, isKafka } of steps.filter(({ isCreating }) => isCreating)) {
+      for (const name of groups) {
+        if (this.#groups.has(name) || records.has(name) || problems.has(name)) continue;
+        const problem = await this.#refusalToCreate(name);
+        if (problem === undefined) records.set(name, { createdMs, ...(isKafka && { kafkaUsedMs: createdMs }) });
+        else problems.set(name, problem);
+      }
     }
-    const stored =
-      found === undefined
-        ? { cursors: new Map(), latest: new Map(), revision: 0, roster: emptyRoster }
-        : await this.#partsOf(name);
-    const createdMs = clock.wallMs();
-    const record = found ? decodeGroup(found) : { createdMs, ...(creator?.isKafka && { kafkaUsedMs: createdMs }) };
-    const createRevision = found?.createRevision ?? (await this.#fence.write([putRecord(name, record)]));
-    const init = { name, record, createRevision, pendingLogs: () => table.pendingLogsOf(name) };
-    const group = new Group(init, stored, clock.monotonicMs(), memberTimeoutMs, index);
-    for (const log of stored.cursors.keys()) if (await isPurged(log, this.#with)) group.forget(log);
-    this.#groups.set(name, group);
-    return undefined;
+    if (records.size === 0) return problems;
+    const revisions = await this.#fence.write(Array.from(records, ([name, record]) => putRecord(name, record)));
+    for (const [at, [name, record]] of [...records].entries()) {
+      const empty = { cursors: new Map(), latest: new Map(), revision: 0, roster: emptyRoster };
+      this.#groups.set(name, this.#groupOf({ name, record, createRevision: revisions[at]! }, empty));
+    }
+    return problems;
+  }
+
+  /** Counts the group if there is room for it. */
+  async #refusalToCreate(name: string): Promise<ApiError | undefined> {
+    if (!isNativeGroupName(name) && this.#with.hasKafka?.() === false) return notUpgraded(name);
+    const growth = { group: name, need: await this.#needToCreate(name), sizes: [1] };
+    return (await this.#hasRoom(growth)) ? undefined : noRoom(growth);
+  }
+
+  #groupOf(init: GroupInit, stored: StoredParts): Group {
+    const { clock, index, table, memberTimeoutMs = memberTimeoutMsDefault } = this.#with;
+    const pendingLogs = (): ReturnType<TransactionTable['pendingLogsOf']> => table.pendingLogsOf(init.name);
+    return new Group({ ...init, pendingLogs }, stored, clock.monotonicMs(), memberTimeoutMs, index);
   }
 
   /** `billing.replay` only holds further cursors of `billing`. */
   async #needToCreate(name: string): Promise<Need> {
     const owner = name.replace(/\.replay$/, '');
-    const isReplay = owner !== name && (await this.#with.store.get(groupKeys.group(owner))) !== undefined;
+    const isReplay =
+      owner !== name && (this.#groups.has(owner) || (await this.#with.store.get(groupKeys.group(owner))) !== undefined);
     return isReplay ? 'firstCursors' : 'newGroup';
   }
 
