@@ -1,6 +1,7 @@
 import { isLogName } from '@commitlog/api';
 import type { SystemStore } from '@commitlog/cluster';
 import type { KeyValue } from '@commitlog/kv';
+import { untilAborted } from '@commitlog/runtime';
 import { CatalogError, needsUpgrade } from '../records/catalog-error.js';
 import { ownCopy, textOf } from '../records/catalog-records.js';
 import type { Cancellation } from '../records/catalog-types.js';
@@ -25,6 +26,16 @@ export interface QuotaRulesComponents {
   readonly hasQuotas?: () => boolean;
 }
 
+/** A call that sets or deletes a quota. */
+interface Change extends Cancellation {
+  readonly target: Omit<Quota, 'limit'>;
+  /** `undefined` deletes the quota. */
+  readonly limit: number | undefined;
+  /** Takes whether there was such a quota. */
+  readonly resolve: (existed: boolean) => void;
+  readonly reject: (error: unknown) => void;
+}
+
 export const quotasMax = 1000;
 /** All quotas are one value, so a change and the check of their number are one transaction. */
 const key = 'quotas';
@@ -39,6 +50,8 @@ export class QuotaRules {
   #revision = 0;
   #rates: Record<RateKind, ReadonlyMap<string, number>> = { append: new Map(), read: new Map() };
   #ofLogs: readonly Quota[] = [];
+  readonly #waiting: Change[] = [];
+  #isWriting = false;
 
   constructor(components: QuotaRulesComponents) {
     this.#with = components;
@@ -77,36 +90,68 @@ export class QuotaRules {
     requireTarget(kind, name);
     requireLimit(kind, limit);
     if (this.#with.hasQuotas?.() === false) throw needsUpgrade('to set a quota');
-    await this.#replace({ kind, name }, [{ kind, name, limit }], options);
+    await this.#change({ kind, name }, limit, options);
   }
 
   /** @returns whether there was such a quota @throws CatalogError `invalid` */
   async delete({ kind, name }: Omit<Quota, 'limit'>, options: Cancellation = {}): Promise<boolean> {
     requireTarget(kind, name);
-    return await this.#replace({ kind, name }, [], options);
+    return await this.#change({ kind, name }, undefined, options);
   }
 
   /** @returns whether there was a quota with this kind and name */
-  async #replace(target: Omit<Quota, 'limit'>, added: readonly Quota[], options: Cancellation): Promise<boolean> {
-    const { store } = this.#with;
-    const plan = async (): Promise<Plan<boolean>> => {
-      const found = await store.get(key, options);
-      const before = decode(found);
-      const others = before.filter(({ kind, name }) => kind !== target.kind || name !== target.name);
-      const result = others.length < before.length;
-      if (!result && added.length === 0) return { result };
-      if (others.length + added.length > quotasMax) {
-        const message = `the cluster has ${quotasMax} quotas: delete some, and use "*" for the rate that most subjects have`;
-        throw new CatalogError('invalid', message, { field: 'name' });
-      }
-      const after = [...others, ...added].sort((a, b) => (`${a.kind} ${a.name}` < `${b.kind} ${b.name}` ? -1 : 1));
-      const put = { kind: 'put', key, value: Buffer.from(JSON.stringify(after)) } as const;
-      return { result, transaction: { if: [{ key, modRevision: found?.modRevision ?? 0 }], do: [put] } };
-    };
-    const existed = await transact(store, plan, options);
-    await this.refresh();
-    return existed;
+  #change(target: Change['target'], limit: number | undefined, { signal }: Cancellation): Promise<boolean> {
+    const { promise, resolve, reject } = Promise.withResolvers<boolean>();
+    this.#waiting.push({ target, limit, resolve, reject, ...(signal && { signal }) });
+    if (!this.#isWriting) void this.#writeAll();
+    return untilAborted(promise, signal);
   }
+
+  /** Changes that arrive during a write share the next one, or they would all conflict. */
+  async #writeAll(): Promise<void> {
+    this.#isWriting = true;
+    while (this.#waiting.length > 0) {
+      const changes = this.#waiting.splice(0);
+      try {
+        const answers = await transact(this.#with.store, () => this.#plan(changes));
+        await this.refresh();
+        for (const answer of answers) answer();
+      } catch (error) {
+        for (const { reject } of changes) reject(error);
+      }
+    }
+    this.#isWriting = false;
+  }
+
+  /** Its result has the functions that answer the callers. */
+  async #plan(changes: readonly Change[]): Promise<Plan<(() => void)[]>> {
+    const found = await this.#with.store.get(key);
+    const quotas = new Map(decode(found).map((quota) => [idOf(quota), quota]));
+    let isChanged = false;
+    const wanted = changes.filter(({ signal }) => signal?.aborted !== true);
+    const result = wanted.map(({ target, limit, resolve, reject }) => {
+      const id = idOf(target);
+      const existed = quotas.has(id);
+      if (limit === undefined) quotas.delete(id);
+      else if (existed || quotas.size < quotasMax) quotas.set(id, { ...target, limit });
+      else return () => reject(tooMany());
+      isChanged ||= existed || limit !== undefined;
+      return () => resolve(existed);
+    });
+    if (!isChanged) return { result };
+    const sorted = [...quotas.keys()].sort().map((id) => quotas.get(id));
+    const put = { kind: 'put', key, value: Buffer.from(JSON.stringify(sorted)) } as const;
+    return { result, transaction: { if: [{ key, modRevision: found?.modRevision ?? 0 }], do: [put] } };
+  }
+}
+
+function idOf({ kind, name }: Change['target']): string {
+  return `${kind} ${name}`;
+}
+
+function tooMany(): CatalogError {
+  const message = `the cluster has ${quotasMax} quotas: delete some, and use "*" for the rate that most subjects have`;
+  return new CatalogError('invalid', message, { field: 'name' });
 }
 
 function decode(found: KeyValue | undefined): readonly Quota[] {

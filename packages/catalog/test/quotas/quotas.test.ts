@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { SystemCatalog } from '../../src/catalog.js';
 import { LogCount } from '../../src/logs/log-count.js';
 import { LogQuotas } from '../../src/quotas/log-quotas.js';
@@ -127,4 +127,31 @@ test('refuses invalid quotas, too many, and any before all nodes are upgraded', 
   );
   await expect(set({})).rejects.toThrow('the cluster has 1000 quotas');
   await set({ name: longest[0]!.name, limit: 2000 });
+});
+
+test('makes changes that arrive together in few writes, and refuses only those beyond the limit', async () => {
+  const system = await TestSystem.open('quotas');
+  const rules = new QuotaRules({ store: system.store });
+  const transact = vi.spyOn(system.member, 'transact');
+  const set = (name: string, signal?: AbortSignal) =>
+    rules.set({ kind: 'read', name, limit: 1000 }, signal && { signal });
+  const abort = new AbortController();
+  const changes = [
+    ...Array.from({ length: quotasMax + 1 }, (_, at) => set(`subject ${at}`)),
+    rules.delete({ kind: 'read', name: 'subject 1' }),
+    set('given up', abort.signal),
+    set('last'),
+  ];
+  abort.abort('enough');
+  const outcomes = await system.result(Promise.allSettled(changes));
+  expect(outcomes.slice(quotasMax - 1)).toMatchObject([
+    { status: 'fulfilled' },
+    { reason: { code: 'invalid' } },
+    { value: true },
+    { reason: 'enough' },
+    { status: 'fulfilled' },
+  ]);
+  expect(transact.mock.calls.length).toBeLessThanOrEqual(2);
+  expect(await system.result(rules.list())).toHaveLength(quotasMax);
+  expect(['subject 1', 'last'].map((subject) => rules.rateOf('read', subject))).toEqual([undefined, 1000]);
 });
