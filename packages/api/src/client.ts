@@ -83,3 +83,4 @@ export { upgradeAdvice } from './protocol-numbers.js';
 /** @internal */
 export type { RestoreCall, RestoreCalls } from './restore-calls.js';
 export { fromStatus, toStatus } from './status.js';
+export { transactionPartsMax } from './transaction-limits.js';

@@ -155,3 +155,4 @@ export {
 } from './standing.js';
 export { fromStatus, toStatus } from './status.js';
 export { healthName, type StatusAnswers, type SurveyedCluster, surveyCluster } from './survey.js';
+export { transactionPartsMax } from './transaction-limits.js';

@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import { isLogName, logNameProblem, partitionName, partitionOf } from '@commitlog/api/client';
+import { isLogName, logNameProblem, partitionName, partitionOf, transactionPartsMax } from '@commitlog/api/client';
 import { batchBytesMaxLargest, encodeBatch, type RecordInput } from '@commitlog/record';
 import { recordsOf, requireValidKeys } from '../append/batch-records.js';
 import { invalidCall, needsOnePartition, unencodable } from '../failures.js';
@@ -90,6 +90,12 @@ export class RoutedParts {
         return { target, partition, at: target.records.push(record) - 1 };
       });
     });
+    const { size } = this.#targets;
+    if (size > transactionPartsMax) {
+      throw invalidCall(
+        `expected at most ${transactionPartsMax} logs and partitions in a transaction, got ${size}: divide it into several`,
+      );
+    }
   }
 
   /** Number of records. */

@@ -42,6 +42,10 @@ interface Call extends CallOptions {
 const runningMax = 64;
 /** The coordinator waits 5 s for markers, so a faster answer shows that it lacks none. */
 const lateMs = 4000;
+/** A request has this much space in addition to the largest batch, less some for its header. */
+const spareBytes = 60 * 1024;
+/** Maximum size of the fields of one log in a request, without its batch, its name and its id. */
+const fieldBytes = 24;
 const feature = 'run transactions';
 const transactors = new WeakMap<LogScope, Transactor>();
 
@@ -126,7 +130,8 @@ export class Transactor {
   #appendsOf(routed: RoutedParts): groupsV1.AtomicAppend[] {
     const batches = routed.batches();
     const { init, connections } = this.#scope;
-    const bytes = batches.reduce((sum, { batch }) => sum + batch.length, 0);
+    const namesBytes = batches.reduce((sum, { log, logId = '' }) => sum + log.length + logId.length + fieldBytes, 0);
+    const bytes = batches.reduce((sum, { batch }) => sum + batch.length, Math.max(0, namesBytes - spareBytes));
     // The server checks the limit of the cluster, but gRPC would refuse this without an
     // explanation.
     if (bytes > batchBytesMaxLargest) throw tooLarge({ bytes, count: routed.count }, connections.cluster.batchBytesMax);

@@ -5,7 +5,7 @@ import type { LogScope } from '../../src/connection/log-scope.js';
 import { type ConsumerInput, transactorOf } from '../../src/transaction/transactor.js';
 
 /** A client whose server takes 5 s for a log in `slow`, and never answers for one in `silent`. */
-function rig({ slow = '', silent = '', refusal = undefined as ApiError | undefined } = {}) {
+function rig({ slow = '', silent = '', refusal = undefined as ApiError | undefined, valueBytes = 3 } = {}) {
   const clock = new SimulatedClock();
   let created = 0;
   let usedId = '';
@@ -26,12 +26,13 @@ function rig({ slow = '', silent = '', refusal = undefined as ApiError | undefin
   };
   const first = {
     ...{ groups, init: { deadlineMs: 30_000 }, components: { clock, random: { uint32: () => 0 } } },
+    connections: { cluster: { batchBytesMax: 8 * 2 ** 20 } },
     finishBeforeClose: (work: unknown) => work,
   };
   const transactor = transactorOf({ first } as unknown as LogScope);
   const run = (logs: readonly string[], input?: ConsumerInput): Promise<unknown> =>
     transactor.run(
-      logs.map((log) => ({ log, records: [{ value: Buffer.from('tea'), time: 0 }], expectedOffset: undefined })),
+      logs.map((log) => ({ log, records: [{ value: Buffer.alloc(valueBytes), time: 0 }], expectedOffset: undefined })),
       input === undefined ? {} : { input },
     );
   const idFor = (...logs: readonly string[]): Promise<string> => run(logs).then(() => usedId);
@@ -82,4 +83,19 @@ test('does not let a transaction wait for consumers, which have no deadline', as
     isDone = true;
   });
   await expect.poll(() => isDone).toBe(true);
+});
+
+test('refuses too many logs without asking a server', async () => {
+  const { run } = rig({ refusal: new ApiError('MALFORMED_MESSAGE', 'too many tags') });
+  await expect(run(Array.from({ length: 4097 }, (_, at) => `log-${at}`))).rejects.toMatchObject({
+    code: 'INVALID_ARGUMENT',
+    outcome: 'not-applied',
+    message: expect.stringContaining('at most 4096 logs'),
+  });
+});
+
+test('refuses a request that only the names of its logs make too large to send', async () => {
+  const { run } = rig({ refusal: new ApiError('MESSAGE_TOO_LARGE', 'too large'), valueBytes: 8200 });
+  const logs = Array.from({ length: 1000 }, (_, at) => `${'a'.repeat(249)}/${'b'.repeat(249)}/${at}`);
+  await expect(run(logs)).rejects.toMatchObject({ code: 'TOO_LARGE', outcome: 'not-applied' });
 });

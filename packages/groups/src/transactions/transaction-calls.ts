@@ -6,6 +6,7 @@
  * client cannot reach, or throws `NOT_COORDINATOR`. The front end checks all permissions, because
  * only it knows the client's token. The coordinator checks the ids, the limits and the upgrade.
  */
+import { transactionPartsMax } from '@commitlog/api';
 import type { Commit, MemberClaim } from '../state/kafka-protocol.js';
 
 export const transactionLimits = {
@@ -14,7 +15,7 @@ export const transactionLimits = {
   /** Number of transactional ids in a cluster. */
   ids: 100_000,
   /** Number of logs, groups and cursors in one transaction. */
-  parts: 4096,
+  parts: transactionPartsMax as number,
   /** Size of one stored transaction: 256 KiB. */
   bytes: 262_144,
 } as const;
