@@ -4,7 +4,7 @@ import { tooLate } from '../failures.js';
 import { whenDue } from '../waiting/when-due.js';
 import type { InFlight, Transport } from './in-flight.js';
 import type { PendingAppends, SenderSettings } from './pending-appends.js';
-import type { PendingAppend } from './pending-batch.js';
+import type { PendingAppend, PendingBatch } from './pending-batch.js';
 import type { Unsent } from './unsent.js';
 
 /** Decides when appends time out. */
@@ -105,6 +105,9 @@ export class Deadlines {
   readonly #with: DeadlinesComponents;
   readonly #openers = new Set<Opener>();
   #timer: HoldingTimer | undefined;
+  #timerEndsMs = 0;
+  /** Appends from other senders. Each is watched by itself, since it may be behind newer ones. */
+  #repeated: PendingAppend[] = [];
 
   constructor(settings: SenderSettings, components: DeadlinesComponents) {
     this.#settings = settings;
@@ -144,43 +147,49 @@ export class Deadlines {
     this.#openers.clear();
   }
 
-  /** Call this for each new append. */
-  watch(): void {
+  /** Call this for each new append. @param repeated the append, if it began in another sender */
+  watch(repeated?: PendingAppend): void {
     if (this.#timer === undefined) this.#arm();
     else this.#timer.holdProcess?.(true);
+    if (repeated === undefined) return;
+    this.#repeated.push(repeated);
+    const earliestMs = repeated.sinceMs + this.#settings.deadlineMs;
+    if (earliestMs < this.#timerEndsMs) this.#checkAt(earliestMs);
   }
 
   /** There are no open appends. The timer stays if another may follow, whose deadline is later. */
   rest(mayFollow: boolean): void {
     this.#timer?.holdProcess?.(false);
+    if (this.#repeated.length > 0) this.#repeated = [];
     if (mayFollow) return;
     this.#timer?.cancel();
     this.#timer = undefined;
   }
 
-  /** All open appends. Sent ones have more time, to learn their outcome. */
+  /** All open appends. */
   #timedAppends(): TimedAppends[] {
-    const { deadlineMs, settleMs, pendingBytesMax } = this.#settings;
-    const { inFlight, unsent, transport, trouble } = this.#with;
-    const timeoutMs = deadlineMs + settleMs;
+    const { inFlight, unsent } = this.#with;
+    this.#repeated = this.#repeated.filter(({ isOver }) => !isOver);
     return [
-      ...inFlight.batches.map(({ entries, sentMs }) => ({
-        entries,
-        timeoutMs,
-        sentMs,
-        errorOf: () => tooLate(timeoutMs, 'unknown', trouble()),
-      })),
-      ...unsent.batches().map(({ entries }) => ({
-        entries,
-        timeoutMs: deadlineMs,
-        errorOf: () => tooLate(deadlineMs, 'not-applied', trouble() ?? transport.trouble),
-      })),
-      {
-        entries: unsent.outside(),
-        timeoutMs: deadlineMs,
-        errorOf: () => overloaded(pendingBytesMax, deadlineMs, trouble()),
-      },
+      ...[...inFlight.batches, ...unsent.batches].map((batch) => this.#timed(batch.entries, batch)),
+      this.#timed(unsent.outside(), undefined),
+      ...this.#repeated.map((entry) => this.#timed([entry], entry.batch)),
     ];
+  }
+
+  /** Sent appends have more time, to learn their outcome. Those without a batch wait for space. */
+  #timed(entries: Iterable<PendingAppend>, batch: PendingBatch | undefined): TimedAppends {
+    const { deadlineMs, settleMs, pendingBytesMax } = this.#settings;
+    const { transport, trouble } = this.#with;
+    if (batch === undefined) {
+      return { entries, timeoutMs: deadlineMs, errorOf: () => overloaded(pendingBytesMax, deadlineMs, trouble()) };
+    }
+    if (batch.isFinished) {
+      const timeoutMs = deadlineMs + settleMs;
+      return { entries, timeoutMs, sentMs: batch.sentMs, errorOf: () => tooLate(timeoutMs, 'unknown', trouble()) };
+    }
+    const errorOf = (): CommitlogError => tooLate(deadlineMs, 'not-applied', trouble() ?? transport.trouble);
+    return { entries, timeoutMs: deadlineMs, errorOf };
   }
 
   #arm(): void {
@@ -193,8 +202,15 @@ export class Deadlines {
     }
     if (dueMs === Number.POSITIVE_INFINITY) return;
     // A later append with a shorter timeout may be due first.
-    const delayMs = all.reduce((least, { timeoutMs }) => Math.min(least, timeoutMs), dueMs - clock.monotonicMs());
-    this.#timer = clock.after(Math.max(0, delayMs), () => this.#check());
+    const nowMs = clock.monotonicMs();
+    this.#checkAt(all.reduce((earliestMs, { timeoutMs }) => Math.min(earliestMs, nowMs + timeoutMs), dueMs));
+  }
+
+  #checkAt(endMs: number): void {
+    const { clock } = this.#with;
+    this.#timer?.cancel();
+    this.#timerEndsMs = endMs;
+    this.#timer = clock.after(Math.max(0, endMs - clock.monotonicMs()), () => this.#check());
   }
 
   #check(): void {

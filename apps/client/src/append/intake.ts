@@ -2,7 +2,7 @@ import type { RecordInput } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import type { CommitlogError } from '../errors.js';
 import type { PendingAppends } from './pending-appends.js';
-import { type AppendMethod, PendingAppend, type SenderObserver } from './pending-batch.js';
+import { type AppendLimits, type AppendMethod, PendingAppend, type SenderObserver } from './pending-batch.js';
 import type { Unsent } from './unsent.js';
 
 export interface IntakeComponents {
@@ -10,8 +10,8 @@ export interface IntakeComponents {
   readonly unsent: Unsent;
   readonly clock: Clock;
   readonly observer: SenderObserver | undefined;
-  /** There is a new append to send. */
-  readonly onAdded: () => void;
+  /** There is a new append to send. It is passed if it repeats one that began earlier. */
+  readonly onAdded: (repeated: PendingAppend | undefined) => void;
   /** A call fails at once with this error. */
   readonly onRefused: (error: CommitlogError) => void;
 }
@@ -52,11 +52,11 @@ export class Intake {
     records: readonly RecordInput[],
     partition: number | undefined,
     expectedOffset?: number,
-    signal?: AbortSignal,
+    { signal, sinceMs }: Partial<AppendLimits> = {},
   ): PendingAppend {
     const { appends, unsent, clock, observer, onAdded, onRefused } = this.#with;
     this.seal();
-    const entry = new PendingAppend(method, records.length, partition, clock.monotonicMs());
+    const entry = new PendingAppend(method, records.length, partition, sinceMs ?? clock.monotonicMs());
     const refusal = appends.refusalOf(signal);
     if (refusal !== undefined) {
       onRefused(refusal);
@@ -67,7 +67,7 @@ export class Intake {
     entry.trace = observer?.activeTrace?.();
     appends.add(entry, signal);
     unsent.add({ entry, records: records.map((record) => this.#traced(record, entry)), expectedOffset });
-    onAdded();
+    onAdded(sinceMs === undefined ? undefined : entry);
     return entry;
   }
 

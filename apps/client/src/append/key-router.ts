@@ -5,7 +5,7 @@ import { invalidCall, rejected } from '../failures.js';
 import type { InPartition } from '../public/reading.js';
 import type { Appended, AppendedBatch } from '../public/record.js';
 import { haveOneKey, sizeOf } from './batch-records.js';
-import type { PendingAppend } from './pending-batch.js';
+import type { AppendLimits, PendingAppend } from './pending-batch.js';
 import type { Sender, SenderRouter } from './sender.js';
 import type { NewAppend } from './unsent.js';
 
@@ -73,11 +73,11 @@ export class KeyRouter implements SenderRouter {
     key: Uint8Array | string | undefined,
     record: RecordInput,
     expectedOffset?: number,
-    signal?: AbortSignal,
+    limits?: AppendLimits,
   ): Promise<Placed> {
     if (this.#end !== undefined) return rejected(this.#end);
     const partition = key === undefined ? this.#keylessPartition(record) : this.#partitionOf(key);
-    return this.senderOf(partition).append(record, expectedOffset, signal, partition) as Promise<Placed>;
+    return this.senderOf(partition).append(record, expectedOffset, limits, partition) as Promise<Placed>;
   }
 
   /** See {@link Sender.enqueue}. The router must have no {@link end}. */
@@ -87,8 +87,8 @@ export class KeyRouter implements SenderRouter {
   }
 
   /** Appends one batch to each partition that has any of the keys. @returns each record's place */
-  appendBatch(records: readonly RecordInput[], signal?: AbortSignal): Promise<readonly Placed[]> {
-    return this.#end === undefined ? this.#appendParts(records, signal) : rejected(this.#end);
+  appendBatch(records: readonly RecordInput[], limits?: AppendLimits): Promise<readonly Placed[]> {
+    return this.#end === undefined ? this.#appendParts(records, limits) : rejected(this.#end);
   }
 
   /**
@@ -101,11 +101,11 @@ export class KeyRouter implements SenderRouter {
   appendAtomically(
     records: readonly RecordInput[],
     expectedOffset?: number,
-    signal?: AbortSignal,
+    limits?: AppendLimits,
   ): Promise<AppendedBatch> {
     if (this.#end !== undefined) return rejected(this.#end);
     if (expectedOffset === undefined && haveOneKey(records)) {
-      return this.#appendParts(records, signal).then((places) => ({
+      return this.#appendParts(records, limits).then((places) => ({
         ...places.at(-1)!,
         firstOffset: places[0]!.offset,
       }));
@@ -118,7 +118,7 @@ export class KeyRouter implements SenderRouter {
     }
     // Without the number of its partition, a growth fails the batch instead of dividing it.
     return this.senderOf(0)
-      .appendBatch(records, expectedOffset, signal)
+      .appendBatch(records, expectedOffset, limits)
       .then((batch) => ({ ...batch, partition: 0 }));
   }
 
@@ -177,7 +177,7 @@ export class KeyRouter implements SenderRouter {
   }
 
   /** @param chosen the partition of the records without a key, if they have one already */
-  #appendParts(records: readonly RecordInput[], signal?: AbortSignal, chosen?: number): Promise<readonly Placed[]> {
+  #appendParts(records: readonly RecordInput[], limits?: AppendLimits, chosen?: number): Promise<readonly Placed[]> {
     const keyless = chosen ?? (records.some(({ key }) => key === undefined) ? this.nextPartition?.() : undefined);
     const parts = new Map<number, number[]>();
     for (const [at, { key }] of records.entries()) {
@@ -187,7 +187,7 @@ export class KeyRouter implements SenderRouter {
     const places = new Array<Placed>(records.length);
     const appendPart = async ([partition, positions]: [number, number[]]): Promise<void> => {
       const part = positions.map((at) => records[at]!);
-      const last: Appended | Placed[] = await this.senderOf(partition).appendBatch(part, undefined, signal, partition);
+      const last: Appended | Placed[] = await this.senderOf(partition).appendBatch(part, undefined, limits, partition);
       for (const [number, at] of positions.entries()) {
         // A part that was routed again has a place for each record.
         places[at] = Array.isArray(last)
@@ -204,23 +204,22 @@ export class KeyRouter implements SenderRouter {
     former: Sender,
     formerPartition: number,
   ): Promise<Appended | readonly Placed[]> {
-    const { signal } = entry;
     const isBatch = entry.method === 'appendBatch';
     const [record] = records as [RecordInput];
     // The program has chosen the partition itself.
     if (entry.partition === undefined) {
       this.#requireUnmoved(records, formerPartition);
       return await (isBatch
-        ? former.appendBatch(records, expectedOffset, signal)
-        : former.append(record, expectedOffset, signal));
+        ? former.appendBatch(records, expectedOffset, entry)
+        : former.append(record, expectedOffset, entry));
     }
-    if (isBatch) return await this.#appendParts(records, signal, entry.partition);
+    if (isBatch) return await this.#appendParts(records, entry, entry.partition);
     const partition = record.key === undefined ? entry.partition : this.#partitionOf(record.key);
     if (expectedOffset !== undefined && partition !== entry.partition) {
       const message = `expectedOffset is for partition ${entry.partition}, but the log has grown, and the key has moved to partition ${partition}: read that one, and try again`;
       throw new CommitlogError('LOG_NOT_FOUND', message, { outcome: 'not-applied', partition });
     }
-    return await this.senderOf(partition).append(record, expectedOffset, signal, partition);
+    return await this.senderOf(partition).append(record, expectedOffset, entry, partition);
   }
 
   /**

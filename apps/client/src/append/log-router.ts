@@ -2,16 +2,17 @@ import { ApiError } from '@commitlog/api/client';
 import type { RecordInput } from '@commitlog/record';
 import type { CommitlogError } from '../errors.js';
 import type { Appended, AppendedBatch } from '../public/record.js';
+import type { AppendLimits } from './pending-batch.js';
 import type { Sender } from './sender.js';
 import type { Recall } from './unsent.js';
 
 /** The partitions of a name. The methods may throw. */
 export interface FoundPartitions {
-  append(record: RecordInput, expectedOffset?: number, signal?: AbortSignal): Promise<Appended>;
+  append(record: RecordInput, expectedOffset?: number, limits?: AppendLimits): Promise<Appended>;
   appendAtomically(
     records: readonly RecordInput[],
     expectedOffset?: number,
-    signal?: AbortSignal,
+    limits?: AppendLimits,
   ): Promise<AppendedBatch>;
   /** Refuses an `expectedOffset` if there are several. */
   requireOneOrder(): void;
@@ -45,18 +46,18 @@ export class LogRouter {
     return this.#lastFound === undefined;
   }
 
-  append(record: RecordInput, expectedOffset?: number, signal?: AbortSignal): Promise<Appended> {
+  append(record: RecordInput, expectedOffset?: number, limits?: AppendLimits): Promise<Appended> {
     const partitions = this.#partitions;
-    if (partitions === undefined) return this.#plainSender().append(record, expectedOffset, signal);
+    if (partitions === undefined) return this.#plainSender().append(record, expectedOffset, limits);
     if (expectedOffset !== undefined) partitions.requireOneOrder();
-    return this.#watched(partitions.append(record, expectedOffset, signal));
+    return this.#watched(partitions.append(record, expectedOffset, limits));
   }
 
-  appendBatch(records: readonly RecordInput[], expectedOffset?: number, signal?: AbortSignal): Promise<AppendedBatch> {
+  appendBatch(records: readonly RecordInput[], expectedOffset?: number, limits?: AppendLimits): Promise<AppendedBatch> {
     const partitions = this.#partitions;
-    if (partitions === undefined) return this.#plainSender().appendBatch(records, expectedOffset, signal);
+    if (partitions === undefined) return this.#plainSender().appendBatch(records, expectedOffset, limits);
     if (expectedOffset !== undefined) partitions.requireOneOrder();
-    return this.#watched(partitions.appendAtomically(records, expectedOffset, signal));
+    return this.#watched(partitions.appendAtomically(records, expectedOffset, limits));
   }
 
   /** Resolves when the appends to partitions have settled. Call it once, after the last append. */
@@ -84,8 +85,8 @@ export class LogRouter {
       this.#lastFound = partitions;
       passOn(({ entry, records, expectedOffset }) =>
         entry.method === 'appendBatch'
-          ? this.appendBatch(records, expectedOffset, entry.signal)
-          : this.append(records[0]!, expectedOffset, entry.signal),
+          ? this.appendBatch(records, expectedOffset, entry)
+          : this.append(records[0]!, expectedOffset, entry),
       );
     };
   };

@@ -38,6 +38,13 @@ export interface SenderObserver {
   retrying?(error: ApiError, delayMs: number): void;
 }
 
+/** What ends the wait of an append. A {@link PendingAppend} passes its own to its repetition. */
+export interface AppendLimits {
+  readonly signal: AbortSignal | undefined;
+  /** When the program has called, by the monotonic clock. Its deadline counts from then. */
+  readonly sinceMs?: number;
+}
+
 /** The method that the program has called. */
 export type AppendMethod = 'append' | 'write' | 'appendBatch';
 

@@ -103,7 +103,7 @@ export class Refusals {
     const reject = (entries: Iterable<PendingAppend>): void => {
       for (const entry of entries) if (entry.sinceMs <= requestedMs) appends.reject(entry, error);
     };
-    for (const batch of unsent.batches()) {
+    for (const batch of unsent.batches) {
       reject(batch.entries);
       if (!batch.hasWaiting) observer?.settled?.(batch, error);
     }

@@ -8,7 +8,7 @@ import { Deadlines, fixedTimeouts, type Timeouts } from './deadlines.js';
 import { InFlight, type ProducerIdentity, type Transport } from './in-flight.js';
 import { Intake } from './intake.js';
 import { PendingAppends, type SenderSettings } from './pending-appends.js';
-import type { BatchPosition, PendingAppend, PendingBatch, SenderObserver } from './pending-batch.js';
+import type { AppendLimits, BatchPosition, PendingAppend, PendingBatch, SenderObserver } from './pending-batch.js';
 import { Refusals } from './refusals.js';
 import { SizeLimit } from './size-limit.js';
 import { type NewAppend, type Recall, Unsent } from './unsent.js';
@@ -139,10 +139,10 @@ export class Sender {
     const { clock, transport, observer } = components;
     this.#intake = new Intake({
       ...{ appends: this.#appends, unsent: this.#unsent, clock, observer },
-      onAdded: () => {
+      onAdded: (repeated) => {
         this.#schedulePump();
         // An invalid record is already refused.
-        if (this.#appends.waiting > 0) this.#deadlines.watch();
+        if (this.#appends.waiting > 0) this.#deadlines.watch(repeated);
       },
       onRefused: (error) => this.#refuseCall(error),
     });
@@ -221,10 +221,10 @@ export class Sender {
    *
    * @param partition is added to the result, which saves a second promise for each record
    */
-  append(record: RecordInput, expectedOffset?: number, signal?: AbortSignal, partition?: number): Promise<Appended> {
-    if (expectedOffset === undefined && signal === undefined)
+  append(record: RecordInput, expectedOffset?: number, limits?: AppendLimits, partition?: number): Promise<Appended> {
+    if (expectedOffset === undefined && limits === undefined)
       return this.enqueue('append', record, partition).nextPromise();
-    return this.#intake.add('append', [record], partition, expectedOffset, signal).nextPromise();
+    return this.#intake.add('append', [record], partition, expectedOffset, limits).nextPromise();
   }
 
   /** As {@link append}, but many records share the promise, and one call of `onFailed`. */
@@ -248,10 +248,10 @@ export class Sender {
   appendBatch(
     records: readonly RecordInput[],
     expectedOffset?: number,
-    signal?: AbortSignal,
+    limits?: AppendLimits,
     partition?: number,
   ): Promise<AppendedBatch> {
-    const entry = this.#intake.add('appendBatch', records, partition, expectedOffset, signal);
+    const entry = this.#intake.add('appendBatch', records, partition, expectedOffset, limits);
     return entry.nextPromise() as Promise<AppendedBatch>;
   }
 

@@ -45,8 +45,8 @@ export class Unsent {
   }
 
   /** Batches to send, in order. */
-  batches(): PendingBatch[] {
-    return [...this.#batches];
+  get batches(): Iterable<PendingBatch> & { readonly length: number } {
+    return this.#batches;
   }
 
   /** The next batch to send. Drops those before it that no caller waits for. */

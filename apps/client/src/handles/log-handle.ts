@@ -128,7 +128,7 @@ export class LogHandle<T> implements Commitlog<T> {
         hasRecordOptions(options) ? options : undefined,
         components.clock.wallMs(),
       );
-      return this.#scope.handOut(this.#router().append(record, expectedOffset, signal));
+      return this.#scope.handOut(this.#router().append(record, expectedOffset, signal && { signal }));
     } catch (error) {
       return this.#scope.handOut(Promise.reject(error));
     }
@@ -142,7 +142,8 @@ export class LogHandle<T> implements Commitlog<T> {
       requireBatchOptions(options);
       const { components } = this.#scope;
       const encoded = recordsOf(records, this.#codec, components.clock.wallMs());
-      return this.#scope.handOut(this.#router().appendBatch(encoded, options.expectedOffset, options.signal));
+      const { expectedOffset, signal } = options;
+      return this.#scope.handOut(this.#router().appendBatch(encoded, expectedOffset, signal && { signal }));
     } catch (error) {
       return this.#scope.handOut(Promise.reject(error));
     }
@@ -157,7 +158,7 @@ export class LogHandle<T> implements Commitlog<T> {
       if (mayMeanLog) warnOfMisplacedName(key, this.#scope);
       const { headers, producerTimeMs, expectedOffset, signal } = options;
       const record = tombstoneOf({ key, headers, producerTimeMs }, components.clock.wallMs());
-      return this.#scope.handOut(this.#router().append(record, expectedOffset, signal));
+      return this.#scope.handOut(this.#router().append(record, expectedOffset, signal && { signal }));
     } catch (error) {
       return this.#scope.handOut(Promise.reject(error));
     }

@@ -73,7 +73,7 @@ export class PartitionedView<T> implements PartitionedLog<T> {
       const key = optionalKey(options.key);
       if (key === undefined && expectedOffset !== undefined) this.#log.requireOneOrder();
       return this.#log.client.handOut(
-        this.#log.append(recordOf(this.#codec, value, options, this.#nowMs), expectedOffset, signal, key),
+        this.#log.append(recordOf(this.#codec, value, options, this.#nowMs), expectedOffset, signal && { signal }, key),
       );
     } catch (error) {
       return this.#log.client.handOut(Promise.reject(error));
@@ -89,8 +89,9 @@ export class PartitionedView<T> implements PartitionedLog<T> {
       if (options.expectedOffset !== undefined) {
         throw invalidCall('expectedOffset belongs to one partition: use `partitionOf(key).appendBatch`');
       }
+      const { signal } = options;
       return this.#log.client.handOut(
-        this.#log.appendEach(recordsOf(records, this.#codec, this.#nowMs), options.signal),
+        this.#log.appendEach(recordsOf(records, this.#codec, this.#nowMs), signal && { signal }),
       );
     } catch (error) {
       return this.#log.client.handOut(Promise.reject(error));
@@ -103,7 +104,11 @@ export class PartitionedView<T> implements PartitionedLog<T> {
       requireAppendOptions('delete', key, options);
       const { headers, producerTimeMs, expectedOffset, signal } = options;
       return this.#log.client.handOut(
-        this.#log.append(tombstoneOf({ key, headers, producerTimeMs }, this.#nowMs), expectedOffset, signal),
+        this.#log.append(
+          tombstoneOf({ key, headers, producerTimeMs }, this.#nowMs),
+          expectedOffset,
+          signal && { signal },
+        ),
       );
     } catch (error) {
       return this.#log.client.handOut(Promise.reject(error));

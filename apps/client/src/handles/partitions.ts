@@ -6,6 +6,7 @@ import { allWritten, KeyRouter, type Placed } from '../append/key-router.js';
 import type { FoundPartitions } from '../append/log-router.js';
 import { PartitionSenders } from '../append/partition-senders.js';
 import type { SenderSettings } from '../append/pending-appends.js';
+import type { AppendLimits } from '../append/pending-batch.js';
 import type { LogScope } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
 import { invalidCall, needsOnePartition } from '../failures.js';
@@ -82,29 +83,33 @@ export class Partitions implements FoundPartitions {
   append(
     record: RecordInput,
     expectedOffset?: number,
-    signal?: AbortSignal,
+    limits?: AppendLimits,
     key: Uint8Array | string | undefined = optionalKey(record.key),
   ): Promise<Placed> {
-    if (!isDeletion(record) && !this.#mustWait(key)) return this.#router.append(key, record, expectedOffset, signal);
-    return this.#inKeyOrder([record], signal, ([own]) => this.#router.append(own!.key, own!, expectedOffset, signal));
+    if (!isDeletion(record) && !this.#mustWait(key)) return this.#router.append(key, record, expectedOffset, limits);
+    return this.#inKeyOrder([record], limits?.signal, ([own]) =>
+      this.#router.append(own!.key, own!, expectedOffset, limits),
+    );
   }
 
   /** See {@link KeyRouter.appendAtomically}. */
   appendAtomically(
     records: readonly RecordInput[],
     expectedOffset?: number,
-    signal?: AbortSignal,
+    limits?: AppendLimits,
   ): Promise<AppendedBatch> {
     requireValidKeys(records);
-    return this.#inKeyOrder(records, signal, (own) => this.#router.appendAtomically(own, expectedOffset, signal));
+    return this.#inKeyOrder(records, limits?.signal, (own) =>
+      this.#router.appendAtomically(own, expectedOffset, limits),
+    );
   }
 
   /** Appends each record to the partition of its key. That is not atomic. */
-  appendEach(records: readonly RecordInput[], signal?: AbortSignal): Promise<readonly Placed[]> {
+  appendEach(records: readonly RecordInput[], limits?: AppendLimits): Promise<readonly Placed[]> {
     requireValidKeys(records);
     if (!this.#deletesFromAll(records) && !records.some(({ key }) => this.#mustWait(key)))
-      return this.#thenDeleteStrays(this.#router.appendBatch(records, signal), records, signal);
-    const writes = records.map((record) => this.append(record, undefined, signal));
+      return this.#thenDeleteStrays(this.#router.appendBatch(records, limits), records, limits?.signal);
+    const writes = records.map((record) => this.append(record, undefined, limits));
     return allWritten(writes, (places) => places);
   }
 

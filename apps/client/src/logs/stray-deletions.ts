@@ -98,7 +98,7 @@ export class StrayDeletions {
     const deletion: Deletion = round.deletions.get(key) ?? { key: tombstone.key!, home, calls: [], found: [] };
     const options = { key: tombstone.key, headers: tombstone.headers, producerTimeMs: tombstone.time };
     const append = (at: number) =>
-      through?.(at, options) ?? this.#client.of(this.#logs[at]!).appends.append(tombstone, undefined, signal);
+      through?.(at, options) ?? this.#client.of(this.#logs[at]!).appends.append(tombstone, undefined, { signal });
     const call = { append, signal, appended: 0 };
     deletion.calls.push(call);
     round.deletions.set(key, deletion);

@@ -2,11 +2,12 @@ import { ApiError, hasMoved, keyMoved, partitioningOf } from '@commitlog/api';
 import { baseSequenceOf, producerEpochOf, records } from '@commitlog/record';
 import { expect, test } from 'vitest';
 import { KeyRouter } from '../../src/append/key-router.js';
+import { LogRouter } from '../../src/append/log-router.js';
 import type { SenderSettings } from '../../src/append/pending-appends.js';
 import type { BatchPosition } from '../../src/append/pending-batch.js';
 import { Sender } from '../../src/append/sender.js';
 import { SeededRandom, VirtualClock } from './network.js';
-import { openSender, outcomeOf } from './scripted-transport.js';
+import { newClient, openSender, outcomeOf } from './scripted-transport.js';
 
 /** Partitions behind connections that break. The batches of a broken one still arrive, late. */
 class GrowingLog {
@@ -134,4 +135,43 @@ test.each([
   await clock.pass(0);
   opened();
   expect([transport.sent.flatMap(({ values }) => values), batch]).toEqual([sent, outcome]);
+});
+
+test.each([
+  { isOpen: false, outcome: 'not-applied' },
+  { isOpen: true, outcome: 'unknown' },
+])('an append keeps its deadline in a growth, also behind newer ones: $outcome', async ({ isOpen, outcome }) => {
+  const client = newClient({ isPatient: false });
+  const partitions = [openSender({}, client), openSender({}, client)] as const;
+  const router = new KeyRouter({ count: 1, hash: 'crc32' }, (at) => partitions[at]!.sender);
+  const record = { key: Buffer.from('a'), value: Buffer.from('tea'), time: 0 };
+  const older = [outcomeOf(router.append('a', record)), outcomeOf(router.appendAtomically([record, record]))];
+  await client.clock.pass(600);
+  const newer = outcomeOf(partitions[1].sender.append(record));
+  router.grown(partitioningOf([1, 2], 'crc32'));
+  await client.clock.pass(0);
+  if (isOpen) partitions[1].opened();
+  await client.clock.pass(390);
+  expect([partitions[1].sender.pending, older]).toEqual([3, [{}, {}]]);
+  await client.clock.pass(20);
+  const late = { code: 'DEADLINE_EXCEEDED', outcome };
+  expect([older, newer]).toEqual([[late, late], {}]);
+});
+
+test('the time to find the partitions of a log counts towards the first append', async () => {
+  const client = newClient({ isPatient: false });
+  const [plain, partition] = [openSender({}, client), openSender({}, client)];
+  const keys = new KeyRouter({ count: 1, hash: 'crc32' }, () => partition.sender);
+  const router = new LogRouter({ appends: plain.sender }, async () => ({
+    append: (record, ...rest) => keys.append(undefined, record, ...rest),
+    appendAtomically: (...all) => keys.appendAtomically(...all),
+    requireOneOrder() {},
+  }));
+  const first = outcomeOf(router.append({ value: Buffer.from('tea'), time: 0 }));
+  await client.clock.pass(600);
+  plain.sender.openFailed(new ApiError('LOG_NOT_FOUND', 'it has partitions', { metadata: { partitions: 1 } }));
+  await client.clock.pass(390);
+  expect([partition.sender.pending, first]).toEqual([1, {}]);
+  await client.clock.pass(20);
+  expect(first).toEqual({ code: 'DEADLINE_EXCEEDED', outcome: 'not-applied' });
 });

@@ -51,7 +51,7 @@ class Run {
     const time = times[this.told.length % times.length]!;
     const records = told.values.map((value) => ({ value: Buffer.from(value), time }));
     this.sender
-      .appendBatch(records, expectedOffset, signal)
+      .appendBatch(records, expectedOffset, { signal })
       .then(
         ({ offset }) => {
           told.offset = offset;

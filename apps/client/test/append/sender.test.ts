@@ -10,7 +10,7 @@ const big = (name: string) => Buffer.from(name.padEnd(70_000, '.'));
 test('appends the others when the first record of a batch is cancelled', async () => {
   const { sender, transport, clock, opened } = openSender();
   const abort = new AbortController();
-  const first = outcomeOf(sender.append({ value: Buffer.from('a'), time: 0 }, undefined, abort.signal));
+  const first = outcomeOf(sender.append({ value: Buffer.from('a'), time: 0 }, undefined, abort));
   const second = outcomeOf(sender.append({ value: Buffer.from('b'), time: Number.MAX_SAFE_INTEGER }));
   const third = outcomeOf(sender.append({ value: Buffer.from('c'), time: Number.MIN_SAFE_INTEGER }));
   abort.abort();
@@ -26,7 +26,7 @@ test('appends the others when the first record of a batch is cancelled', async (
 test('sends a refused batch again without its cancelled record', async () => {
   const { sender, transport, clock, opened } = openSender();
   const abort = new AbortController();
-  outcomeOf(sender.append({ value: Buffer.from('a'), time: 0 }, undefined, abort.signal));
+  outcomeOf(sender.append({ value: Buffer.from('a'), time: 0 }, undefined, abort));
   const others = [Number.MAX_SAFE_INTEGER, Number.MIN_SAFE_INTEGER].map((time) =>
     outcomeOf(sender.append({ value: Buffer.from('b'), time })),
   );
@@ -178,7 +178,7 @@ test('reports at once that records after a failure were refused', async () => {
 test('does not claim that a batch is not in the log when the server refuses a later one', async () => {
   const { sender, transport, clock, opened } = openSender();
   const abort = new AbortController();
-  const first = outcomeOf(sender.append({ value: big('a') }, undefined, abort.signal));
+  const first = outcomeOf(sender.append({ value: big('a') }, undefined, abort));
   await clock.pass(0);
   opened();
   outcomeOf(sender.append({ value: big('b') }));
@@ -193,7 +193,7 @@ test('does not claim that a batch is not in the log when the server refuses a la
 test('knows that nothing was applied when all servers refuse', async () => {
   const { sender, transport, clock, opened } = openSender();
   const abort = new AbortController();
-  const appended = outcomeOf(sender.append({ value: Buffer.from('a') }, undefined, abort.signal));
+  const appended = outcomeOf(sender.append({ value: Buffer.from('a') }, undefined, abort));
   await clock.pass(0);
   opened();
   sender.answered(notNow());
@@ -208,7 +208,7 @@ test('knows that nothing was applied when all servers refuse', async () => {
 test('does not treat an unclear error as a refusal', async () => {
   const { sender, clock, opened } = openSender();
   const abort = new AbortController();
-  const appended = outcomeOf(sender.append({ value: Buffer.from('a') }, undefined, abort.signal));
+  const appended = outcomeOf(sender.append({ value: Buffer.from('a') }, undefined, abort));
   await clock.pass(0);
   opened();
   sender.answered(new ApiError('CANCELLED', 'the caller has gone'));
@@ -224,7 +224,7 @@ test('one signal cancels many appends together without warnings', async () => {
   process.on('warning', warned);
   const abort = new AbortController();
   const told = Array.from({ length: 20_000 }, () =>
-    outcomeOf(sender.append({ value: Buffer.alloc(100) }, undefined, abort.signal)),
+    outcomeOf(sender.append({ value: Buffer.alloc(100) }, undefined, abort)),
   );
   abort.abort();
   await clock.pass(0);
@@ -517,7 +517,7 @@ test('sends none of the cancelled appends that waited for space', async () => {
   const { sender, transport, clock, opened } = openSender({ pendingBytesMax: 1 });
   const cancels = ['a', 'b', 'c', 'd', 'e', 'f'].map((value) => {
     const cancel = new AbortController();
-    void sender.append({ value: Buffer.from(value) }, undefined, cancel.signal);
+    void sender.append({ value: Buffer.from(value) }, undefined, cancel);
     return cancel;
   });
   for (const at of [5, 3, 1]) cancels[at]!.abort();
