@@ -29,6 +29,11 @@ export const benchmarks = {
     main: 'harness/bench/logs/idle.ts',
     builds: ['prepare'],
   },
+  limits: {
+    measures: 'as many calls at once as each limit allows, and how long another client waits',
+    main: 'harness/bench/limits/main.ts',
+    builds: ['prepare'],
+  },
   'slow-follower': {
     measures: 'memory under full load, while one disk is ten times as slow',
     minutes: 60,
