@@ -28,6 +28,11 @@ const delayMsMax = 2 ** 31 - 1;
 const stopMsMax = 5000;
 /** Beyond `connectionsMax`, this share of it gets a response that says so, but 100 at most. */
 const refusedShare = 0.1;
+/**
+ * A proxy's connection carries the requests of all its users. By default, Node.js refuses requests
+ * while 10 MB wait to be sent, and ends the connection if over 33 per second are cancelled.
+ */
+const http2Limits = { maxSessionMemory: 256, streamResetBurst: 10_000, streamResetRate: 10_000 };
 
 /** Creates the server of a gateway, which does not listen yet. */
 export function createFastifyGateway(settings: GatewaySettings, components: GatewayComponents): Gateway {
@@ -184,7 +189,13 @@ function createServer({ tls }: GatewaySettings): FastifyInstance {
     routerOptions: { maxParamLength: 4096 },
   };
   if (tls === undefined) return fastify(options);
-  const https = { allowHTTP1: true, minVersion: 'TLSv1.2' as const, cert: tls.certificate, key: tls.key };
+  const https = {
+    ...http2Limits,
+    allowHTTP1: true,
+    minVersion: 'TLSv1.2' as const,
+    cert: tls.certificate,
+    key: tls.key,
+  };
   const secure = fastify({ ...options, http2: true, http2SessionTimeout: idleMsMax, https });
   // Fastify does not pass these on to an HTTP/2 server, which needs them for HTTP/1.1.
   Object.assign(secure.server, { keepAliveTimeout: idleMsMax, requestTimeout: bodyMsMax });

@@ -302,6 +302,9 @@ function reworded(cause: ApiError): ApiError {
   if (code === 'RESOURCE_EXHAUSTED' && message === 'Bandwidth exhausted or memory limit exceeded') {
     return new ApiError('UNAVAILABLE', 'the connection has refused the call, and is replaced', { cause });
   }
+  if (code === 'INTERNAL' && message.includes('triggered by internal client error: Session closed')) {
+    return new ApiError('UNAVAILABLE', 'the server has ended the connection with an error', { cause });
+  }
   if (emptyNote.test(message)) return new ApiError(code, message.replace(emptyNote, ''), { cause });
   return cause;
 }

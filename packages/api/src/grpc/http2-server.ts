@@ -42,6 +42,10 @@ export function createGrpcServer(limits: Required<Limits>, components: GrpcServe
     unknownProtocolTimeout: limits.prefaceMs,
     maxHeaderListPairs: limits.headersMax,
     settings: settingsOf(limits),
+    // By default, Node.js ends a connection on which over 33 calls per second are cancelled, and
+    // one from a node carries the calls of all its clients. `Workload` limits cancelled calls.
+    streamResetBurst: 100_000,
+    streamResetRate: 100_000,
   };
   const create = internals.createHttp2Server.bind(server);
   internals.createHttp2Server = (credentials) => {

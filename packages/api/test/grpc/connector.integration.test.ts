@@ -1,6 +1,6 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { constants, createServer as createHttp2Server } from 'node:http2';
+import { constants, createServer as createHttp2Server, type ServerHttp2Stream } from 'node:http2';
 import { connect, createServer, type Socket } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { hasLoopbackRange } from '../../../../scripts/test-setup/loopback.mjs';
@@ -94,14 +94,19 @@ it.each(['without', 'with'])('replaces a connection that has become silent, %s T
   expect(relay.connections).toBe(2);
 });
 
-it('replaces a connection that refuses every call', async () => {
+const breakages = {
+  'refuses calls': (stream: ServerHttp2Stream) => stream.close(constants.NGHTTP2_ENHANCE_YOUR_CALM),
+  'ends with an error': (stream: ServerHttp2Stream) => stream.session!.goaway(constants.NGHTTP2_INTERNAL_ERROR),
+};
+
+it.for(Object.entries(breakages))('replaces a connection that %s', async ([, breakAt]) => {
   let connections = 0;
   const server = createHttp2Server().on('session', (session) => {
-    const isExhausted = ++connections === 1;
+    const isBroken = ++connections === 1;
     onTestFinished(() => session.destroy());
     session.on('stream', (stream) => {
       stream.on('error', () => {});
-      if (isExhausted) stream.close(constants.NGHTTP2_ENHANCE_YOUR_CALM);
+      if (isBroken) breakAt(stream);
       else stream.respond({ 'content-type': 'application/grpc', 'grpc-status': 12 }, { endStream: true });
     });
   });
