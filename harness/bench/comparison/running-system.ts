@@ -62,8 +62,8 @@ export class RunningSystem<Figures extends Throughput> implements WarmingSystem 
 
   async pass(): Promise<Pass> {
     const { recordsPerSecond } = await this.#client.load(this.#setup!.fullSpeed, passMs);
-    const [groups, { bavail, bsize }] = await Promise.all([this.#groups(), statfs(this.#cluster.dir)]);
-    const diskLastsMs = (1000 * bavail * bsize) / (recordsPerSecond * storedBytesPerRecord);
+    const [groups, { bavail, frsize }] = await Promise.all([this.#groups(), statfs(this.#cluster.dir)]);
+    const diskLastsMs = (1000 * bavail * frsize) / (recordsPerSecond * storedBytesPerRecord);
     return { recordsPerSecond, groups, diskLastsMs };
   }
 

@@ -352,6 +352,7 @@ async function versionOf(path: string): Promise<string | undefined> {
 }
 
 async function space(directory: string): Promise<DiskSpace> {
-  const { blocks, bfree, bavail, bsize: blockBytes } = await statfs(directory);
+  // `bsize` is only the preferred size of a transfer. On virtiofs it is 256 blocks.
+  const { blocks, bfree, bavail, frsize: blockBytes } = await statfs(directory);
   return { usedBytes: (blocks - bfree) * blockBytes, freeBytes: bavail * blockBytes };
 }
