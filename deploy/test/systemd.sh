@@ -41,13 +41,23 @@ systemd-analyze verify commitlog.service
 systemd-analyze security --offline=true --threshold=30 /etc/systemd/system/commitlog.service >security
 tail -n 1 security
 
-setpriv --reuid=commitlog --regid=commitlog --init-groups --no-new-privs env --chdir=/ $EXEC_START &
-MAINPID=$!
+touch node.log
+setpriv --reuid=commitlog --regid=commitlog --init-groups --no-new-privs env --chdir=/ $EXEC_START 2>node.log &
+export MAINPID=$!
+# No reload may end a node that is starting.
+until grep -q '"serving"' node.log; do
+  eval "$EXEC_RELOAD"
+  kill -0 "$MAINPID" || { cat node.log; exit 1; }
+done
 wait_for http://127.0.0.1:7655/readyz "$MAINPID"
 export COMMITLOG_TLS_CA=ca/ca.crt COMMITLOG_TLS_CERT=root.crt COMMITLOG_TLS_KEY=root.key
 echo hello | commitlog produce >&2
 commitlog keyring install next.keyring >&2
+reloads() { grep -c 'keyring again' node.log || :; }
+before=$(reloads)
 eval "$EXEC_RELOAD"
+for _ in $(seq 600); do [ "$(reloads)" -gt "$before" ] || sleep 0.1; done
+test "$(reloads)" -gt "$before"
 commitlog consume | grep -qx hello
 kill "$MAINPID"
 wait "$MAINPID"

@@ -17,7 +17,7 @@ export async function checkSystemd(): Promise<{ readonly exposure: number }> {
     COMMANDS: blockOf('## systemd', 'sh'),
     CONFIGURATION: configuration,
     EXEC_START: field('ExecStart'),
-    EXEC_RELOAD: field('ExecReload'),
+    EXEC_RELOAD: field('ExecReload').replaceAll('$$', '$'),
   });
   return { exposure: Number(/exposure level[^:]*: ([\d.]+)/.exec(out)![1]) };
 }

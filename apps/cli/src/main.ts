@@ -1,12 +1,21 @@
 #!/usr/bin/env node
-import { checkNodeVersion, restartWithEngineOptions } from '@commitlog/agent/program';
+import {
+  checkNodeVersion,
+  ignoreDebugSignal,
+  ignoreEarlyReloads,
+  restartWithEngineOptions,
+} from '@commitlog/agent/program';
 import { wrongArgument } from './node/arguments.js';
 
 checkNodeVersion();
+ignoreDebugSignal();
 // This may start the process again, so it comes before everything that takes long to load. An
 // argument that is not UTF-8 would be changed, and not be refused any more.
 const args = process.argv.slice(2);
-if (args[0] === 'agent' && wrongArgument(args) === undefined) restartWithEngineOptions();
+if (args[0] === 'agent' && wrongArgument(args) === undefined) {
+  restartWithEngineOptions();
+  ignoreEarlyReloads();
+}
 // `dev` reports a port in use itself, and grpc-js would add a line. It reads this when it loads.
 if (args[0] === 'dev') process.env.GRPC_VERBOSITY ??= 'NONE';
 const { runCommandLine } = await import('./node/command-line.js');

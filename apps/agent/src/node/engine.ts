@@ -14,6 +14,7 @@
  * - No extra collections to shrink the heap of an idle process. They discard much of the optimized
  *   code, so the node would be slow for seconds after each pause.
  * - The function `gc`, for dead-buffers.ts.
+ * - No debugger at SIGUSR1, even before the listener of stray-signals.ts is in place.
  */
 export const engineOptions: readonly string[] = [
   '--max-semi-space-size=4',
@@ -23,6 +24,7 @@ export const engineOptions: readonly string[] = [
   '--initial-old-space-size=64',
   '--no-memory-reducer',
   '--expose-gc',
+  '--disable-sigusr1',
 ];
 
 /**

@@ -1,7 +1,9 @@
 import { paceCompiler } from './compiler-pace.js';
+import { ignoreDebugSignal, ignoreEarlyReloads } from './stray-signals.js';
 
 export { engineOptions, restartWithEngineOptions } from './engine.js';
 export { checkNodeVersion } from './node-version.js';
+export { ignoreDebugSignal, ignoreEarlyReloads } from './stray-signals.js';
 
 /**
  * Runs one agent in this process, like the command `commitlog-agent`, and reads settings from the
@@ -16,6 +18,8 @@ export { checkNodeVersion } from './node-version.js';
  * @returns the exit status if no node was run: 0 for success, 2 for wrong usage
  */
 export async function runProgram(args: readonly string[], commandName = 'commitlog-agent'): Promise<number> {
+  ignoreDebugSignal();
+  ignoreEarlyReloads();
   // Programs that only start agents do not need to load one.
   const { main } = await import('./program-main.js');
   paceCompiler();
