@@ -33,6 +33,7 @@ import { TraceStreams } from './observability/trace-streams.js';
 import { listStoredLogs } from './offline/stored-ends.js';
 import { ExpiryWatch } from './security/expiry-watch.js';
 import { HttpAccess, httpCaller } from './security/http-access.js';
+import { issuerWatch } from './security/issuer-watch.js';
 import { kafkaSecurity } from './security/kafka-security.js';
 import { type NodeSecurity, openSecurity } from './security/node-security.js';
 
@@ -290,7 +291,7 @@ export class Agent {
     this.#closing.add('the gossip keyring', unwatch);
   }
 
-  /** Adds the alarms about what surrounds the node: its certificates, disk and listeners. */
+  /** Adds the alarms about what surrounds the node: its certificates, token issuer, disk and listeners. */
   #watchAlarms(node: ClusterNode, metrics: Metrics): void {
     const { files, clock, logger } = this.#with;
     const validities = () => ({ ...this.#security!.tls?.validities, http: this.#http?.validity });
@@ -298,7 +299,7 @@ export class Agent {
     const speed = new DiskSpeedWatch({ clock });
     const space = new DiskSpaceWatch({ replicas: () => node.storedReplicas(), clock });
     const limits = limitWatch(() => [...node.limitUses(), ...this.#listeners.limitUses()]);
-    for (const watch of [expiry, speed, space, limits]) node.watchAlarms(watch);
+    for (const watch of [expiry, issuerWatch(this.#security!.tokens), speed, space, limits]) node.watchAlarms(watch);
     const unwatchSyncs = files.watchSyncs?.((timing) => {
       metrics.observeSync(timing);
       speed.observe(timing);
@@ -349,7 +350,7 @@ export class Agent {
     const configuration = this.#configuration;
     if (configuration['http.addr'] === undefined) return;
     const { clock, logger } = this.#with;
-    const access = new HttpAccess(configuration, { ...this.#security!, clock, logger });
+    const access = new HttpAccess(configuration, { ...this.#security!, clock });
     this.#http = await HttpGateway.start(configuration, {
       ...{ ...this.#with, store: node.streams, tls: this.#security!.tls },
       records: clusterRecords(node.broker, this.#with.clock),

@@ -34,6 +34,7 @@ export {
   type ServerTlsStatus,
 } from './tls/server-tls.js';
 export { type Validity, validityOf } from './tls/validity.js';
+export type { IssuerOutage } from './token/issuer-keys.js';
 export { type TokenKey, TokenKeys, type TokenKeysComponents } from './token/token-keys.js';
 export type { TokenRights } from './token/token-rights.js';
 export {

@@ -11,7 +11,7 @@ import type { Caller } from '@commitlog/broker';
 import { isIp } from '@commitlog/cluster/internal';
 import type { Caller as HttpCaller, Refusal, Visit, Visitor } from '@commitlog/http';
 import { isLoopback } from '@commitlog/membership/core';
-import type { Clock, Logger } from '@commitlog/runtime';
+import type { Clock } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
 import { grantsOf } from './grants.js';
 import { RequestLimits } from './request-limits.js';
@@ -20,7 +20,6 @@ export interface HttpAccessComponents {
   readonly tokens: Pick<Tokens, 'verify'>;
   readonly security: Security;
   readonly clock: Clock;
-  readonly logger: Pick<Logger, 'warn'>;
 }
 
 /** A visitor whose rights can also be asked for without an audit event. */
@@ -38,8 +37,6 @@ export function httpCaller({ subject, signal, visitor }: HttpCaller, deadlineMs:
 const anyone: Principal = { kind: 'client', subject: anonymous };
 /** When to try again if the keys of an external issuer cannot be fetched. */
 const issuerRetryS = 5;
-/** Minimum time between two warnings about the external issuer. */
-const issuerWarningEveryMs = 60_000;
 
 /** Decides who may do what over HTTP: by token, policy, origin and limits. */
 export class HttpAccess {
@@ -48,7 +45,6 @@ export class HttpAccess {
   readonly #limits: RequestLimits;
   /** The last host that was accepted. Most requests have the same one. */
   #lastHost: string | undefined;
-  #issuerWarnedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(configuration: Configuration, components: HttpAccessComponents) {
     this.#configuration = configuration;
@@ -64,7 +60,6 @@ export class HttpAccess {
       answer = await this.#answerOf(visit);
     } catch (error) {
       if (!(error instanceof AuthError)) throw error;
-      this.#warnOfIssuer(error);
       return { status: 503, headers: { 'retry-after': `${issuerRetryS}` }, reason: error.message };
     }
     const token = answer !== undefined && 'token' in answer ? answer.token : undefined;
@@ -110,16 +105,6 @@ export class HttpAccess {
     const [, token] = /^Bearer +(\S+)$/i.exec(String(written)) ?? [];
     if (token === undefined) return { refused: 'expected the header "Authorization: Bearer TOKEN"' };
     return await this.#with.tokens.verify(token);
-  }
-
-  #warnOfIssuer(error: AuthError): void {
-    const { clock, logger } = this.#with;
-    const nowMs = clock.monotonicMs();
-    if (nowMs - this.#issuerWarnedAtMs < issuerWarningEveryMs) return;
-    this.#issuerWarnedAtMs = nowMs;
-    const { message } = error.cause instanceof AuthError ? error.cause : error;
-    const advice = 'check http.token-jwks, http.token-ca and the issuer';
-    logger.warn({ error }, `${message}. Requests with tokens of the issuer get 503: ${advice}`);
   }
 
   #visitor({ method, remoteAddress: peer }: Visit, token: VerifiedToken | undefined, done: () => void): HttpVisitor {

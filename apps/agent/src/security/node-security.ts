@@ -77,6 +77,7 @@ function insecure(
       await keys?.reload();
     },
     stop: async () => {
+      tokens.stop();
       await keys?.stop();
     },
   };
@@ -142,6 +143,7 @@ async function secure(
     },
     stop: async () => {
       peers.close();
+      tokens.stop();
       await Promise.all([tls.stop(), acl.stop(), keys?.stop()]);
     },
   };

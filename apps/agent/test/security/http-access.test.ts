@@ -13,7 +13,6 @@ const insecure = { insecure: true, 'node-id': 'n1' };
 let clock: SimulatedClock;
 let tokens: Tokens;
 let refusals: string[];
-let warnings: string[];
 /** What the policy allows, as `subject action log`. */
 let allowed: string[];
 
@@ -21,7 +20,6 @@ beforeEach(() => {
   clock = new SimulatedClock();
   tokens = new Tokens({ cluster: 'commitlog' }, { clock, random, keys: TokenKeys.random(random) });
   refusals = [];
-  warnings = [];
   allowed = ['shop consume chat/1', 'shop produce chat/1', 'anonymous consume news'];
 });
 
@@ -36,11 +34,9 @@ function accessWith(settings: Record<string, unknown>): HttpAccess {
     },
     onRefused: ({ why }) => refusals.push(why),
   };
-  const logger = { warn: (_fields: object, message: string) => warnings.push(message) };
   return new HttpAccess(configuration, {
     tokens,
     clock,
-    logger,
     security: configuration.insecure ? 'insecure' : security,
   });
 }
@@ -126,18 +122,10 @@ describe('a request through a proxy', () => {
 });
 
 describe('an outage of the external issuer', () => {
-  it('is answered with 503, and logged once a minute', async () => {
+  it('is answered with 503 if the token cannot be checked', async () => {
     const problem = "cannot fetch the keys of the token's issuer: fetch failed (ECONNREFUSED)";
     vi.spyOn(tokens, 'verify').mockRejectedValue(new AuthError('issuer', problem));
-    const access = accessWith(secure);
-    const counts: number[] = [];
-    for (const waitMs of [0, 59_999, 1]) {
-      clock.advanceTo(clock.monotonicMs() + waitMs);
-      expect(await send(access, await bearer())).toMatchObject({ status: 503, reason: problem });
-      counts.push(warnings.length);
-    }
-    expect(counts).toEqual([1, 1, 2]);
-    expect(warnings[0]).toContain(problem);
+    expect(await send(accessWith(secure), await bearer())).toMatchObject({ status: 503, reason: problem });
   });
 });
 

@@ -5,7 +5,7 @@ import type { NameKind } from '../acl/names.js';
 import { AuthError } from '../errors.js';
 import { externalPrefix, externalSubjectProblem } from '../principal.js';
 import { Recent } from '../recent.js';
-import { IssuerKeys, type IssuerKeysSettings } from './issuer-keys.js';
+import { IssuerKeys, type IssuerKeysSettings, type IssuerOutage } from './issuer-keys.js';
 import type { TokenKeys } from './token-keys.js';
 import { hasRight, rightsProblem, type TokenRights } from './token-rights.js';
 
@@ -115,6 +115,16 @@ export class Tokens {
     await this.#externalKeys?.checkFiles();
   }
 
+  /** `undefined` unless the keys of the external issuer cannot be loaded at present. */
+  get issuerOutage(): IssuerOutage | undefined {
+    return this.#externalKeys?.outage;
+  }
+
+  /** Ends the attempts to load those keys during an outage. */
+  stop(): void {
+    this.#externalKeys?.stop();
+  }
+
   /** @throws AuthError `token` for invalid rights or times; `token-keys` without keys */
   async create({ subject, logs, allow, join, adminGroups, ttlMs: wantedMs }: TokenRequest): Promise<CreatedToken> {
     if (this.#keys === undefined) throw new AuthError('token-keys', 'this cluster has no keys for tokens');
@@ -137,7 +147,7 @@ export class Tokens {
     return { token, expiresAtMs: expiresAtS * 1000 };
   }
 
-  /** @throws AuthError `issuer` when the keys of the external issuer cannot be fetched */
+  /** @throws AuthError `issuer` if the token needs keys of the external issuer that cannot be fetched */
   async verify(text: string): Promise<TokenAnswer> {
     const nowMs = this.#clock.monotonicMs();
     const key = createHash('sha256').update(text).digest('base64');

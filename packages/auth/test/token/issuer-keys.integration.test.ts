@@ -10,6 +10,7 @@ import { forgeAuthority, forgeBy, serverAuth } from '../forge.js';
 import { World } from '../world.js';
 
 const jwk = await exportJWK((await generateKeyPair('ES256')).publicKey);
+const hourMs = 3_600_000;
 const setOf = (kid: string): string => JSON.stringify({ keys: [{ ...jwk, kid }] });
 const typeOf = async (keys: IssuerKeys, kid: string) => (await keys.keyFor({ alg: 'ES256', kid })).type;
 
@@ -59,11 +60,56 @@ describe('keys at a URL', () => {
       });
       await expect(Promise.all([typeOf(keys, '2'), typeOf(keys, '3')])).rejects.toMatchObject({ code: 'issuer' });
       expect(await typeOf(keys, '1')).toBe('public');
+      if (second === 90) answer.mockImplementation((response) => response.end(setOf('2')));
       await world.pass(1000);
     }
     expect(fetchedAtS).toEqual([0, 1, 3, 7, 15, 31, 61]);
-    answer.mockImplementation((response) => response.end(setOf('2')));
     expect(await typeOf(keys, '2')).toBe('public');
+  });
+
+  it('serve for six hours after their last fetch during an outage', async () => {
+    const { world, answer, keys } = await openIssuer();
+    await typeOf(keys, '1');
+    answer.mockImplementation((response) => response.writeHead(503).end());
+    await world.pass(600_000);
+    expect(await typeOf(keys, '1')).toBe('public');
+    expect(keys.outage).toEqual({ problem: expect.stringContaining('got 503'), keysLeftMs: 6 * hourMs - 600_000 });
+    world.clock.advanceTo(6 * hourMs - 1);
+    expect(await typeOf(keys, '1')).toBe('public');
+    world.clock.advanceTo(6 * hourMs);
+    await expect(typeOf(keys, '1')).rejects.toMatchObject({ code: 'issuer' });
+    expect(keys.outage).toMatchObject({ keysLeftMs: 0 });
+  });
+
+  it('keep no token waiting for an issuer that is known to be down', async () => {
+    const { world, answer, keys } = await openIssuer();
+    await typeOf(keys, '1');
+    answer.mockImplementationOnce((response) => response.writeHead(503).end()).mockImplementation(() => {});
+    await world.pass(600_000);
+    await typeOf(keys, '1');
+    await world.pass(1000);
+    expect(await typeOf(keys, '1')).toBe('public');
+  });
+
+  it('are replaced when an outage ends, although no token asks for them', async () => {
+    const { world, answer, keys } = await openIssuer();
+    await typeOf(keys, '1');
+    answer.mockImplementationOnce((response) => response.writeHead(503).end());
+    answer.mockImplementation((response) => response.end(setOf('2')));
+    await world.pass(600_000);
+    await typeOf(keys, '1');
+    await world.pass(1000);
+    await expect.poll(() => keys.outage, { timeout: 120_000 }).toBeUndefined();
+    await expect(typeOf(keys, '1')).rejects.toThrow(errors.JWKSNoMatchingKey);
+    expect(world.clock.nextTimerMs()).toBeUndefined();
+  });
+
+  it('are not fetched again after a stop', async () => {
+    const { world, answer, keys } = await openIssuer();
+    answer.mockImplementation((response) => response.writeHead(503).end());
+    await expect(typeOf(keys, '1')).rejects.toMatchObject({ code: 'issuer' });
+    keys.stop();
+    expect(world.clock.nextTimerMs()).toBeUndefined();
   });
 
   it.each<[string, (response: ServerResponse, world: World) => unknown]>([
@@ -87,6 +133,20 @@ describe('files', () => {
       await world.pass(2000);
       expect(await typeOf(keys, kid)).toBe('public');
     }
+    await expect(typeOf(keys, '1')).rejects.toThrow(errors.JWKSNoMatchingKey);
+  });
+
+  it('of keys that become invalid leave the last keys in use, but an empty set does not', async () => {
+    const world = new World();
+    const keys = new IssuerKeys({ jwks: '/keys' }, world);
+    for (const content of [setOf('1'), '']) {
+      world.put('/keys', content);
+      await world.pass(2000);
+      expect(await typeOf(keys, '1')).toBe('public');
+    }
+    expect(keys.outage?.problem).toContain('/keys: expected a JSON Web Key Set');
+    world.put('/keys', '{"keys":[]}');
+    await world.pass(2000);
     await expect(typeOf(keys, '1')).rejects.toThrow(errors.JWKSNoMatchingKey);
   });
 
