@@ -9,6 +9,11 @@ export interface Visitor {
   may(action: StreamAction, stream: string): boolean;
   /** Whether it may send `HEAD` even without `consume`. Default: false. */
   mayDescribe?(stream: string): boolean;
+  /**
+   * Tells why `may` has refused: `true` if the visitor's token does not include the action, `false`
+   * if it does and an access rule denies it. Absent without a token.
+   */
+  tokenLacks?(action: StreamAction, stream: string): boolean;
   /** When the token expires, in ms since 1970. A live read ends then. Absent without a token. */
   readonly expiresAtMs?: number;
   /** Called once, when the request has ended or its client is gone. */

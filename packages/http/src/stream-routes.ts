@@ -149,7 +149,7 @@ export class StreamRoutes {
   async #denial(call: Call): Promise<HttpError> {
     const { name, request, visitor } = call;
     const action = actions[request.method]!;
-    const denial = unauthorized(action, name, visitor.subject);
+    const denial = unauthorized(denialText(visitor, action, name));
     if (request.method === 'POST')
       return new HttpError(401, `${denial.message}. A partitioned log needs it for "${name}/*"`, denial.headers);
     const partitions = await this.#knownPartitions(call);
@@ -314,7 +314,8 @@ export class StreamRoutes {
     const components = { tails: this.#tails, liveReads: this.#liveReads, clock: this.#clock };
     const start = { name, id, from: next, lineage, caller, isPrivate };
     const grown = await nextPage(start, Math.max(0, Math.min(longPollMs, validMs)), components);
-    if (validMs <= longPollMs && (visitor.expiresAtMs ?? 0) <= this.#clock.wallMs()) throw unauthorized();
+    if (validMs <= longPollMs && (visitor.expiresAtMs ?? 0) <= this.#clock.wallMs())
+      throw unauthorized('the token has expired: request a new one');
     requirePermission(visitor, 'consume', name);
     const after = lineage === undefined ? undefined : { id, lineage };
     // Without new records, the leader confirms that there are none.
@@ -365,14 +366,19 @@ function maySend(visitor: Visitor, method: string, name: string): boolean {
 
 /** Always 401: producers of the protocol take 403 for a newer epoch, and repeat the request. */
 function requirePermission(visitor: Visitor, action: StreamAction, name: string): void {
-  if (!visitor.may(action, name)) throw unauthorized(action, name, visitor.subject);
+  if (!visitor.may(action, name)) throw unauthorized(denialText(visitor, action, name));
 }
 
-function unauthorized(action?: StreamAction, name?: string, subject?: string): HttpError {
-  const message =
-    action === undefined
-      ? 'the token has expired: request a new one'
-      : `${subject} has no permission to ${action} "${name}": send a token that has it`;
+/** A token's subject is often a backend that has more permissions than it gave to the token. */
+function denialText(visitor: Visitor, action: StreamAction, name: string): string {
+  const denial = `${visitor.subject} has no permission to ${action} "${name}"`;
+  if (visitor.tokenLacks === undefined) return `${denial}: send a token that has it`;
+  return visitor.tokenLacks(action, name)
+    ? `the token of ${denial}: send a token that includes it`
+    : `${denial}: allow it in the access policy`;
+}
+
+function unauthorized(message: string): HttpError {
   return new HttpError(401, message, { 'www-authenticate': 'Bearer' });
 }
 

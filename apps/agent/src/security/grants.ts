@@ -48,6 +48,7 @@ export function connectedCaller(
       const identity = identityNow();
       return identity !== undefined && grantsOf(identity, security)(log, actions, isRequired, kind);
     },
+    tokenLacks: (action, name, kind) => identityNow()?.token?.includes(action, name, kind) === false,
     ...{ signal, deadlineMs: Number.POSITIVE_INFINITY, timesForwarded: 0 },
   };
 }

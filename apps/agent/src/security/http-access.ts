@@ -26,12 +26,13 @@ export interface HttpAccessComponents {
 export interface HttpVisitor extends Visitor {
   /** Whether the visitor may do at least one of these, to a log or a consumer group. */
   readonly mayUse: CallContext['mayUse'];
+  readonly tokenLacks?: NonNullable<Caller['tokenLacks']>;
 }
 
 /** @param named the logs of the call. A program that embeds the node has checked them itself */
 export function httpCaller({ subject, signal, visitor }: HttpCaller, deadlineMs: number, named: string[] = []): Caller {
-  const { mayUse = (log: string) => named.includes(log) } = (visitor ?? {}) as Partial<HttpVisitor>;
-  return { principal: { kind: 'client', subject }, mayUse, signal, deadlineMs, timesForwarded: 0 };
+  const { mayUse = (log: string) => named.includes(log), tokenLacks } = (visitor ?? {}) as Partial<HttpVisitor>;
+  return { principal: { kind: 'client', subject }, mayUse, tokenLacks, signal, deadlineMs, timesForwarded: 0 };
 }
 
 const anyone: Principal = { kind: 'client', subject: anonymous };
@@ -116,7 +117,10 @@ export class HttpAccess {
       may: (action, log) => mayUse(log, [action], true),
       mayDescribe: (log) => mayUse(log, ['describe']),
       mayUse,
-      ...(token !== undefined && { expiresAtMs: token.expiresAtMs }),
+      ...(token !== undefined && {
+        expiresAtMs: token.expiresAtMs,
+        tokenLacks: (action, name, kind) => !token.includes(action, name, kind),
+      }),
       done,
     };
   }

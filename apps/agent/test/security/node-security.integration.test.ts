@@ -1,8 +1,10 @@
-import { X509Certificate } from 'node:crypto';
+import { generateKeyPairSync, sign, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { appendFile, copyFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { connect } from 'node:tls';
 import { ApiChannel, ApiServer, ChannelCredentials } from '@commitlog/api';
 import { membershipV1, raftV1 } from '@commitlog/api/peer';
@@ -342,4 +344,79 @@ it('only a node of its own CA keeps a new node from creating a cluster', async (
   await greet('n2');
   // The error names the first peer that has counted.
   await expect.poll(() => error.mock.calls.flat()).toContainEqual(expect.stringContaining('node "n2" expects'));
+});
+
+describe('a node that serves HTTP', () => {
+  /** Its external issuer has a file of keys. `jwt:shop` may do everything, except with `secret`. */
+  async function startNode() {
+    await certify('n1');
+    const rules = ['p, jwt:shop, *, *, allow', 'p, jwt:shop, secret, *, deny', '# end\n'];
+    await writeFile(join(dir, 'policy.csv'), rules.join('\n'));
+    const { publicKey, privateKey } = generateKeyPairSync('ed25519');
+    const keys = {
+      path: join(dir, 'keys.json'),
+      text: JSON.stringify({ keys: [publicKey.export({ format: 'jwk' })] }),
+    };
+    await writeFile(keys.path, keys.text);
+    const settings = {
+      ...{ 'data-dir': join(dir, 'data'), bootstrap: true },
+      ...{ listen: '127.0.0.1:0', 'admin-addr': '127.0.0.1:0', 'http.addr': '127.0.0.1:0' },
+      ...{ 'http.token-jwks': keys.path, 'http.token-issuer': 'login', 'http.token-audience': 'commitlog' },
+    };
+    const agent = agentOf(configurationOf('n1', settings), { logger });
+    closing.push(() => agent.stop());
+    await agent.start();
+    const ca = await readFile(join(dir, 'ca/ca.crt'));
+    const encoded = (part: object): string => Buffer.from(JSON.stringify(part)).toString('base64url');
+    /** Sends a request with a new token. @returns the status and the body */
+    const send = async (method: string, path: string, rights: object = {}): Promise<string> => {
+      const claims = { iss: 'login', aud: 'commitlog', sub: 'shop', exp: Date.now() / 1000 + 3600, ...rights };
+      const signed = `${encoded({ alg: 'EdDSA' })}.${encoded({ jti: crypto.randomUUID(), ...claims })}`;
+      const authorization = `Bearer ${signed}.${sign(null, Buffer.from(signed), privateKey).toString('base64url')}`;
+      const sent = request(`${agent.httpUrl}${path}`, { method, ca, headers: { authorization } }).end();
+      const [response] = await once(sent, 'response');
+      return `${response.statusCode} ${await text(response)}`;
+    };
+    return { agent, keys, send };
+  }
+
+  it('accepts tokens, with an alarm, while it cannot load the keys of their issuer', async () => {
+    const { agent, keys, send } = await startNode();
+    const alarm = () => agent.node.alarms.find(({ kind }) => kind === 'token-issuer');
+    const alarmAfterRequest = async () => {
+      expect(await send('HEAD', '/streams/default')).toBe('200 ');
+      return alarm();
+    };
+    expect(await alarmAfterRequest()).toBeUndefined();
+    await writeFile(keys.path, '');
+    await expect.poll(alarmAfterRequest, { timeout: 120_000 }).toBeDefined();
+    expect(alarm()).toEqual({
+      kind: 'token-issuer',
+      subject: 'has keys',
+      message: expect.stringMatching(/keys\.json: expected a JSON Web Key Set.* for another 3\d\d min/),
+    });
+    await writeFile(keys.path, keys.text);
+    await expect.poll(alarm, { timeout: 120_000 }).toBeUndefined();
+  });
+
+  it('says in each 401 whether the token or the policy lacks the permission', async () => {
+    const { send } = await startNode();
+    const requests = [
+      ['GET', '/streams/NAME'],
+      ['POST', '/streams/NAME'],
+      ['DELETE', '/streams/NAME'],
+      ['GET', '/events/NAME'],
+      ['GET', '/values/NAME?key=a'],
+      ['GET', '/console/log?log=NAME'],
+      ['POST', '/console/delete-log?log=NAME'],
+    ] as const;
+    for (const [method, path] of requests) {
+      const ofToken = await send(method, path.replace('NAME', 'orders'), { logs: ['chat'] });
+      expect.soft(ofToken, path).toMatch(/^401 the token of "?jwt:shop/);
+      const ofPolicy = await send(method, path.replace('NAME', 'secret'), { logs: ['secret', 'secret/*'] });
+      expect.soft(ofPolicy, path).toMatch(/^401 .*jwt:shop/);
+      expect.soft(ofPolicy, path).not.toContain('token');
+    }
+    expect(await send('GET', '/console/group?group=billing', { logs: ['chat'] })).toMatch(/^401 the token of/);
+  });
 });

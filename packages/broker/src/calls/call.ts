@@ -2,7 +2,13 @@ import type { CallContext } from '@commitlog/api';
 import type { CatalogEntry } from '@commitlog/catalog';
 
 /** A client that a front end has authenticated. The context of a gRPC call is one. */
-export type Caller = Pick<CallContext, 'principal' | 'mayUse' | 'timesForwarded' | 'signal' | 'deadlineMs'>;
+export interface Caller extends Pick<CallContext, 'principal' | 'mayUse' | 'timesForwarded' | 'signal' | 'deadlineMs'> {
+  /**
+   * Whether the client has a token that does not include an action, even if the policy allows it.
+   * It only chooses the words of a denial: `mayUse` decides.
+   */
+  readonly tokenLacks?: ((action: string, name: string, kind?: 'log' | 'group') => boolean) | undefined;
+}
 
 /** The log that a call is for. */
 export interface Call {

@@ -150,7 +150,7 @@ export class Permissions {
     const action = groupActions[need][0]!;
     if (this.#caller.mayUse(group, [action], true, 'group')) return;
     const advice = `${groupPermissionsText(group)}, and a token with ${action === 'join' ? '--group' : '--admin-group'}`;
-    throw this.denied(`not ${action} the consumer group "${group}": ${advice}`, { group });
+    throw this.denied(`not ${action} the consumer group "${group}": ${advice}`, { group }, groupActions[need]);
   }
 
   /**
@@ -164,7 +164,7 @@ export class Permissions {
     const log = requireLogName(name);
     if (this.#caller.mayUse(log, locatingActions)) return log;
     if (audited !== undefined) this.audit(audited, log);
-    throw this.denied(`neither append to log "${log}" nor read it`, { log });
+    throw this.denied(`neither append to log "${log}" nor read it`, { log }, locatingActions);
   }
 
   /** Audits a denial. @returns whether the log has the dead letters of a source @internal */
@@ -194,8 +194,24 @@ export class Permissions {
     return this.denied(`not use log "${log}": ${partitionPermissionsText(name)}`, metadata);
   }
 
-  /** @param what continues the sentence after `"subject" may` @internal */
-  denied(what: string, metadata: Readonly<Record<string, string>>): ApiError {
-    return new ApiError('PERMISSION_DENIED', `"${subjectOf(this.#caller.principal)}" may ${what}`, { metadata });
+  /**
+   * Blames the caller's token if that lacks the permission, because its subject may well have it.
+   *
+   * @param what continues the sentence after `"subject" may`
+   * @param actions each would have been enough for the `log` or `group` in the metadata
+   * @internal
+   */
+  denied(
+    what: string,
+    metadata: Readonly<Record<string, string>>,
+    actions: readonly string[] = metadata.action === undefined ? anyAction : [metadata.action],
+  ): ApiError {
+    const { principal, tokenLacks } = this.#caller;
+    const { log, group } = metadata;
+    const [name, kind] = [group ?? log, group === undefined ? 'log' : 'group'] as const;
+    const isOfToken = name !== undefined && actions.every((action) => tokenLacks?.(action, name, kind));
+    const denial = `"${subjectOf(principal)}" may ${what}`;
+    const message = isOfToken ? `the token of ${denial}. Send a token that includes this` : denial;
+    return new ApiError('PERMISSION_DENIED', message, { metadata });
   }
 }
