@@ -24,6 +24,7 @@ const variants = [
       'TARGET_VOTERS, value: "3"',
       'KAFKA_EXTERNAL_ADVERTISE, value: "log.example.com:3100$(POD_INDEX)"',
       'nodePort: 31004',
+      'STOP_DELAY, value: "10 s"',
       'port: kafka-external',
       'suspend: true',
       'activeDeadlineSeconds: 2592000',

@@ -3,15 +3,16 @@ import { searchNames } from '@commitlog/catalog/internal';
 import { AgentError, DataDirectory, type HostNames } from '@commitlog/cluster';
 import { addressText, joinIfNew, KeyringFile, openNodeJournal, Quarantine } from '@commitlog/cluster/internal';
 import { cursorsIn } from '@commitlog/groups/internal';
-import type {
-  Address,
-  Clock,
-  ConnectionLimit,
-  Datagrams,
-  Files,
-  Logger,
-  OnConnectionLimit,
-  Random,
+import {
+  type Address,
+  type Clock,
+  type ConnectionLimit,
+  type Datagrams,
+  type Files,
+  type Logger,
+  type OnConnectionLimit,
+  type Random,
+  sleep,
 } from '@commitlog/runtime';
 import { ClusterNode } from './assembly/cluster-node.js';
 import { GrpcServers } from './assembly/grpc-servers.js';
@@ -80,6 +81,9 @@ export interface AgentComponents {
 
 type Phase = 'starting' | 'serving' | 'stopping' | 'failed';
 
+/** The default of `stop-delay`. Clients of other protocols find another node themselves. */
+const httpStopDelayMs = 5000;
+
 /** One node of a cluster: starts its parts and listeners in order, and stops them in reverse. */
 export class Agent {
   readonly #configuration: Configuration;
@@ -90,6 +94,8 @@ export class Agent {
   readonly #listeners: ListenerLimits;
   readonly #abort = new AbortController();
   #phase: Phase = 'starting';
+  #hasServedHttp = false;
+  #isStopAnnounced = false;
   #security: NodeSecurity | undefined;
   #keyring: KeyringFile | undefined;
   #servers: GrpcServers | undefined;
@@ -124,6 +130,24 @@ export class Agent {
       throw error;
     });
     return this.#starting;
+  }
+
+  /**
+   * Fails the readiness check, but keeps serving for `stop-delay`, because load balancers need time
+   * to notice. Call `stop` when it resolves.
+   */
+  async announceStop(): Promise<void> {
+    if (this.#phase !== 'serving') return;
+    const { clock, logger } = this.#with;
+    const { view, identity } = this.node;
+    const mayBeBalanced = this.#hasServedHttp && view.nodes().some((node) => node !== identity.nodeId);
+    const delayMs = this.#configuration['stop-delay'] ?? (mayBeBalanced ? httpStopDelayMs : 0);
+    if (delayMs === 0) return;
+    logger.info({}, `stopping in ${delayMs / 1000} s: serving until load balancers have noticed (stop-delay)`);
+    this.#isStopAnnounced = true;
+    this.#servers?.setServing(false);
+    this.#http?.disableKeepAlive();
+    await sleep(delayMs, clock);
   }
 
   /**
@@ -196,6 +220,7 @@ export class Agent {
   get #notReady(): string | undefined {
     if (this.#quarantine?.obstacle !== undefined) return 'in quarantine';
     if (this.#phase !== 'serving') return this.#phase;
+    if (this.#isStopAnnounced) return 'stopping';
     if (this.#node?.isRemoved) return 'removed from the cluster';
     if (!this.#node?.hasCaughtUp) return 'catching up';
     return this.#node.isCutOff ? 'cut off from a majority of the voters' : undefined;
@@ -291,7 +316,7 @@ export class Agent {
     this.#closing.add('the gossip keyring', unwatch);
   }
 
-  /** Adds the alarms about what surrounds the node: its certificates, token issuer, disk and listeners. */
+  /** Adds the alarms about the node's certificates, token issuer, disk and listeners. */
   #watchAlarms(node: ClusterNode, metrics: Metrics): void {
     const { files, clock, logger } = this.#with;
     const validities = () => ({ ...this.#security!.tls?.validities, http: this.#http?.validity });
@@ -360,7 +385,10 @@ export class Agent {
           httpCaller(caller, Number.POSITIVE_INFINITY),
         ),
       ...this.#listeners.open('http.addr', this.#shares.httpConnectionsMax),
-      authorize: (visit) => access.authorize(visit),
+      authorize: (visit) => {
+        this.#hasServedHttp = true;
+        return access.authorize(visit);
+      },
       isPublic: (log) => access.isPublic(log),
       isTrustedOrigin: (origin) => access.isTrustedOrigin(origin),
       onEnded: metrics.observeHttp,

@@ -54,6 +54,7 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
   const routes = new StreamRoutes(settings, components);
   const recordRoutes = records && new RecordRoutes(settings, { ...components, records });
   const requestMsMax = Math.min(transferMsMax + routes.liveMsMax, delayMsMax);
+  let keepsAlive = true;
 
   server.server.on('connection', (socket: Socket) => {
     connections.add(socket);
@@ -76,13 +77,15 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
     if (onEnded !== undefined) onRequestEnd(reply, () => onEnded(endedRequest(reply, clock.monotonicMs() - beganMs)));
     reply.headers(commonHeaders);
     if (refused.size === 0 || !refused.has(request.socket)) return done();
-    const { stream } = request.raw as { readonly stream?: ServerHttp2Stream };
-    if (stream === undefined) reply.header('connection', 'close');
-    else stream.session?.close();
+    closeConnectionAfter(reply);
     // The hook for CORS does not run now. Without its header, an `EventSource` would give up.
     const { origin } = request.headers;
     if (origin !== undefined && isTrustedOrigin(origin)) reply.header('access-control-allow-origin', origin);
     done(new HttpError(503, 'the server has too many connections: try again later', retryAfter(5000)));
+  });
+  server.addHook('onSend', (_request, reply, _payload, done) => {
+    if (!keepsAlive) closeConnectionAfter(reply);
+    done();
   });
   runPipelinedInOrder(server);
   if (components.onBrowserLimit !== undefined) {
@@ -137,7 +140,11 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
       const { address, port } = server.server.address() as AddressInfo;
       return { host: address, port };
     },
+    disableKeepAlive() {
+      keepsAlive = false;
+    },
     async stop() {
+      keepsAlive = false;
       const timer = clock.after(stopMsMax, () => {
         for (const socket of connections) socket.destroy();
       });
@@ -201,6 +208,13 @@ function createServer({ tls }: GatewaySettings): FastifyInstance {
   Object.assign(secure.server, { keepAliveTimeout: idleMsMax, requestTimeout: bodyMsMax });
   // Both kinds of servers have the same routes.
   return secure as unknown as FastifyInstance;
+}
+
+/** Other requests that are in flight on an HTTP/2 connection also get their responses. */
+function closeConnectionAfter(reply: FastifyReply): void {
+  const { stream } = reply.request.raw as { readonly stream?: ServerHttp2Stream };
+  if (stream === undefined) reply.header('connection', 'close');
+  else stream.session?.close();
 }
 
 function invalidContentType({ headers }: FastifyRequest): HttpError {

@@ -16,6 +16,7 @@ export function createGateway(settings: GatewaySettings, components: GatewayComp
       created ??= create();
       return await (await created).start();
     },
+    disableKeepAlive: () => gateway?.disableKeepAlive(),
     stop: async () => await (await created)?.stop(),
     renewTls: (identity) => {
       renewed = identity;

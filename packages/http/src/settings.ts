@@ -17,6 +17,11 @@ export interface Gateway {
   /** Listens. Returns the address, with the port that was chosen. */
   start(): Promise<{ readonly host: string; readonly port: number }>;
   /**
+   * Closes each connection after its next response from now on. Call this some seconds before
+   * `stop`, so that clients with open connections return to their load balancer without an error.
+   */
+  disableKeepAlive(): void;
+  /**
    * Accepts no more connections, and ends the live reads so that their clients continue on another
    * server without a gap. Other requests may take up to 5 seconds to finish.
    */

@@ -104,7 +104,6 @@ export class StreamRoutes {
       throw isError(error) && error.cause === clientGone ? clientGone : error;
     }
     if (response === undefined) return reply;
-    if (this.#isStopped && request.raw.httpVersionMajor === 1) reply.header('connection', 'close');
     const { status, headers, body } = response;
     return reply.code(status).headers(headers).send(body);
   }

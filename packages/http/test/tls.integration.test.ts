@@ -30,6 +30,25 @@ it('speaks HTTP/2 and HTTP/1.1 over TLS, and changes its certificate while it ru
   session.close();
 });
 
+it('closes each connection after its next response once keep-alive is disabled', async () => {
+  const tls = await selfSigned();
+  const { url, gateway } = await openGateway({ tls });
+  const agent = new Agent({ keepAlive: true, ca: tls.certificate });
+  const send = async (method: string, query = '') =>
+    (await once(request(`${url}/streams/a${query}`, { method, agent }).end(), 'response'))[0].resume();
+  const session = connect(url, { ca: tls.certificate });
+  const closed = once(session, 'close');
+  await once(session, 'connect');
+  expect((await send('PUT')).headers.connection).toBe('keep-alive');
+  gateway.disableKeepAlive();
+  expect(await send('GET')).toMatchObject({ statusCode: 200, headers: { connection: 'close' } });
+  // With that header, a client could take events that break off for complete ones.
+  expect((await send('GET', '?offset=-1&live=sse')).headers.connection).toBe('keep-alive');
+  expect((await once(session.request({ ':path': '/streams/a' }).resume(), 'response'))[0][':status']).toBe(200);
+  await closed;
+  await gateway.stop();
+});
+
 it('refuses a further HTTP/2 connection with 503, closes it, and serves the earlier one', async () => {
   const tls = await selfSigned();
   const { url, gateway } = await openGateway({ tls, connectionsMax: 1 });

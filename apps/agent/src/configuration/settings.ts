@@ -116,6 +116,7 @@ interface Settings {
   readonly 'group-member-timeout': Defaulted<number>;
   readonly 'transactions.max-timeout': Defaulted<number>;
   readonly 'log-level': Defaulted<'debug' | 'info' | 'warn' | 'error'>;
+  readonly 'stop-delay': Setting<number>;
   readonly 'leave-on-stop': Defaulted<boolean>;
   readonly 'legacy-clients': Defaulted<boolean>;
 }
@@ -447,6 +448,11 @@ export const settings: Settings = {
     kind: choice(['debug', 'info', 'warn', 'error']),
     what: 'least severe messages that are written to standard error',
     default: 'info',
+  },
+  'stop-delay': {
+    // Process managers usually wait for 60 s, and the stop itself may take 35.
+    kind: duration(0, 25_000),
+    what: 'how long the node keeps serving after SIGTERM, until load balancers have noticed; by default 5 s if it has served HTTP clients and is not the only node, otherwise 0',
   },
   'leave-on-stop': { kind: boolean, what: 'leave the cluster permanently when this node stops', default: 'false' },
   'legacy-clients': {

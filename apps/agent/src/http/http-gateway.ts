@@ -55,6 +55,11 @@ export class HttpGateway {
     await this.#certificate?.reload();
   }
 
+  /** Closes each connection after its next response. */
+  disableKeepAlive(): void {
+    this.#gateway.disableKeepAlive();
+  }
+
   /** Ends live reads so that their clients continue on another node. */
   async stop(): Promise<void> {
     await this.#certificate?.stop();

@@ -76,7 +76,9 @@ async function serve(configuration: Configuration, warnings: readonly string[]):
     process.on(signal, () => {
       if (stopped.size > 0) endProcessNow(128 + number, signal);
       stopped.add(signal);
-      ended(0);
+      // After Ctrl-C, a person is waiting.
+      if (signal === 'SIGINT') ended(0);
+      else void agent.announceStop().then(() => ended(0));
     });
   }
   process.on('SIGHUP', () => void agent.reload());

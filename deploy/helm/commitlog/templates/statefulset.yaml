@@ -39,7 +39,7 @@ spec:
       serviceAccountName: {{ . | quote }}
       {{- end }}
       automountServiceAccountToken: false
-      # A leader first transfers its leadership.
+      # A node first waits for its `stop-delay`, and transfers its leaderships.
       terminationGracePeriodSeconds: 60
       {{- with .Values.affinity }}
       affinity: {{ toJson . }}
@@ -94,6 +94,10 @@ spec:
             {{- if $http.enabled }}
             # The port of `external` is 7656.
             - { name: COMMITLOG_HTTP_ADDR, value: "0.0.0.0:7657" }
+            {{- if not (hasKey (.Values.settings | default dict) "stop-delay") }}
+            # Services and load balancers still send requests to a pod for a while after SIGTERM.
+            - { name: COMMITLOG_STOP_DELAY, value: "10 s" }
+            {{- end }}
             {{- if $http.tlsSecret }}
             - { name: COMMITLOG_HTTP_TLS_CERT, value: /http/tls.crt }
             - { name: COMMITLOG_HTTP_TLS_KEY, value: /http/tls.key }
