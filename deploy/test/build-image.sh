@@ -6,7 +6,7 @@ image=localhost/commitlog:$1
 if ! buildah inspect --type image "$build_image" >/dev/null 2>&1; then
   temporary=$(mktemp -d)
   trap 'rm -rf "$temporary"' EXIT
-  mmdebstrap --variant=apt --include=ca-certificates --aptopt='DPkg::Options "--force-unsafe-io"' \
+  mmdebstrap --variant=apt --include=ca-certificates,libatomic1 --aptopt='DPkg::Options "--force-unsafe-io"' \
     bookworm "$temporary/debian.tar" >&2
   container=$(buildah from scratch)
   buildah add -q "$container" "$temporary/debian.tar" / >&2
