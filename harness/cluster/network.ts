@@ -17,7 +17,7 @@ export interface Place {
 /**
  * Gives each node a network namespace of its own, with one link to this process's namespace.
  * Packets between nodes are routed through here, where a rule can drop those from one node to
- * another. Clients in this process reach every node at all times.
+ * another. Clients in this process are not affected by such a rule.
  *
  * Call this only in an isolated process (isolation.ts): it changes the routing of the namespace
  * that it runs in.
@@ -26,7 +26,8 @@ export class Network {
   readonly #dir: string;
   readonly #places = new Map<string, Place>();
   readonly #rules: string[] = [];
-  readonly #unplugged: string[] = [];
+  /** The rules in the nodes' own namespaces. */
+  readonly #ownRules: { readonly name: string; readonly rule: string }[] = [];
 
   private constructor(dir: string) {
     this.#dir = dir;
@@ -46,8 +47,9 @@ export class Network {
     if (known !== undefined) return known;
     const namespace = join(this.#dir, name);
     await writeFile(namespace, '');
-    // Keeps the new namespace by a mount on the file.
-    await run('unshare', [`--net=${namespace}`, 'true']);
+    // Keeps the new namespace by a mount on the file. With the reverse path filter, which some
+    // machines pass on to it, a rule against answers would drop the requests too.
+    await run('unshare', [`--net=${namespace}`, 'sh', '-c', 'echo 0 | tee /proc/sys/net/ipv4/conf/*/rp_filter']);
     const subnet = `10.0.${this.#places.size + 1}`;
     const enter = ['nsenter', `--net=${namespace}`];
     const link = `node${this.#places.size + 1}`;
@@ -80,24 +82,35 @@ export class Network {
    * killed after this, its connections do not close, as in a power loss.
    */
   async unplug(...names: readonly string[]): Promise<void> {
-    for (const name of names) await this.#ruleOn(name, 'add');
-    this.#unplugged.push(...names);
+    for (const name of names) await this.#dropOn(name, `from ${this.#places.get(name)!.host}`);
+  }
+
+  /**
+   * Drops what a node sends to clients. It still gets their requests and reaches the other nodes,
+   * so it commits appends whose answers do not arrive.
+   */
+  async dropAnswers(name: string): Promise<void> {
+    // Clients have the address of the node's gateway.
+    await this.#dropOn(name, `to ${this.#places.get(name)!.host.replace(/2$/, '1')}`);
   }
 
   /** Delivers all packets again. */
   async heal(): Promise<void> {
-    for (const name of this.#unplugged.splice(0)) await this.#ruleOn(name, 'delete');
+    for (const { name, rule } of this.#ownRules.splice(0)) await this.#ipOn(name, `rule delete ${rule}`);
     await ip(
       [],
       this.#rules.splice(0).map((rule) => `rule delete ${rule}`),
     );
   }
 
-  async #ruleOn(name: string, change: 'add' | 'delete'): Promise<void> {
-    await ip(
-      ['nsenter', `--net=${join(this.#dir, name)}`],
-      [`rule ${change} blackhole from ${this.#places.get(name)!.host}`],
-    );
+  async #dropOn(name: string, packets: string): Promise<void> {
+    const rule = `blackhole ${packets}`;
+    await this.#ipOn(name, `rule add ${rule}`);
+    this.#ownRules.push({ name, rule });
+  }
+
+  async #ipOn(name: string, command: string): Promise<void> {
+    await ip(['nsenter', `--net=${join(this.#dir, name)}`], [command]);
   }
 
   /** Removes the links and namespaces. The processes in them must have ended. */

@@ -15,10 +15,12 @@ it.skipIf(whyNot !== undefined)('drops packets in one direction until the networ
     const program = fileURLToPath(new URL('network-program.ts', import.meta.url));
     const node = [process.execPath, '--conditions=@commitlog/source', '--import', 'tsx', program, dir];
     const { stdout } = await promisify(execFile)('unshare', ['--net', '--mount', ...node], { timeout: 120_000 });
+    const all = ['a to b', 'a to client', 'b to a', 'client to a'];
     expect(JSON.parse(stdout)).toEqual({
-      before: ['a to b', 'b to a'],
-      whileCut: ['b to a'],
-      healed: ['a to b', 'b to a'],
+      before: all,
+      whileCut: ['a to client', 'b to a', 'client to a'],
+      withoutAnswers: ['a to b', 'b to a', 'client to a'],
+      healed: all,
     });
     // A file can only be removed once nothing is mounted on it.
     expect(await readdir(dir)).toEqual(['a', 'b']);
