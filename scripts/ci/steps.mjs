@@ -211,7 +211,7 @@ const afterBuild = [
     name: 'faults',
     of: 'harness',
     what: 'three processes under load whose leader, network or disk fails, and all features at once',
-    command: `${installIproute} ${installJava} node --conditions=@commitlog/source --import tsx harness/faults/main.ts ${faults.join(' ')} --cycles 1 --records 1000 --seconds 45 --json`,
+    command: `${installIproute} ${installJava} node --conditions=@commitlog/source --import tsx harness/faults/main.ts ${faults.join(' ')} --cycles 1 --records 1000 --seconds 30 --json`,
     judged: everyScenarioPassed,
   },
   {

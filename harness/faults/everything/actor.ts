@@ -1,5 +1,6 @@
 import type { Commitlog } from '@commitlog/client';
 import type { SeededRandom } from '@commitlog/simulation';
+import type { Network } from '../../cluster/network.js';
 import type { ProcessCluster } from '../../cluster/process-cluster.js';
 import type { Numbered } from '../../load/ledger.js';
 import type { Load } from '../../load/load.js';
@@ -11,6 +12,7 @@ import type { Operator } from './operator.js';
 export interface World {
   readonly cluster: ProcessCluster;
   readonly disks: LoopDisks;
+  readonly network: Network;
   readonly model: Model;
   readonly operator: Operator;
   /** The length of the run, without the time in which the programs catch up. */
@@ -19,6 +21,8 @@ export interface World {
   readonly writers: Load;
   /** Programs that stop when all actors have finished. */
   readonly readers: Load;
+  /** Each fault waits for these before it begins. */
+  readonly beforeFault: (() => Promise<void>)[];
   /** Connects a new program. The value of each record is its key and number. */
   readonly connect: () => Promise<Commitlog<Numbered>>;
   /** Adds a line to the file `events.log`. */

@@ -2,6 +2,7 @@ import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { SeededRandom } from '@commitlog/simulation';
 import { showProgress } from '../../../scripts/kit/output.js';
+import { sum } from '../../../scripts/kit/statistics.js';
 import { connectSdk, loadSdk } from '../../cluster/sdk.js';
 import { within } from '../../cluster/waiting.js';
 import type { Numbered } from '../../load/ledger.js';
@@ -15,6 +16,8 @@ import { customers } from './actors/customers.js';
 import { kafka } from './actors/kafka.js';
 import { machines } from './actors/machines.js';
 import { orders } from './actors/orders.js';
+import { payments } from './actors/payments.js';
+import { previews } from './actors/previews.js';
 import { quotas } from './actors/quotas.js';
 import { workers } from './actors/workers.js';
 import { type Fault, Model, patienceMs } from './model.js';
@@ -23,13 +26,25 @@ import { Operator } from './operator.js';
 export interface EverythingOutcome extends Record<Fault, number> {
   readonly seed: number;
   readonly actions: number;
-  /** Acknowledged in `orders` and `customers`. */
+  /** Acknowledged in `orders`, `customers` and `payments`. */
   readonly records: number;
   readonly passed: boolean;
 }
 
 /** In the order in which they start. A new feature adds one. */
-const actors: Record<string, Actor> = { orders, customers, accounts, workers, chain, backups, quotas, kafka, machines };
+const actors: Record<string, Actor> = {
+  orders,
+  customers,
+  accounts,
+  payments,
+  previews,
+  workers,
+  chain,
+  backups,
+  quotas,
+  kafka,
+  machines,
+};
 const secondsDefault = 300;
 
 /** Lets all features meet on the same logs, while `model.ts` checks what each user was promised. */
@@ -65,11 +80,11 @@ export async function runEverything(site: Site): Promise<EverythingOutcome> {
   await Promise.all(parts.flatMap((part) => part.finish?.() ?? []));
   await within(patienceMs, 'the readers', readers.stop());
   site.cluster.checkRunning();
-  const records = model.orders.ledger.acknowledged + model.customers.ledger.acknowledged;
+  const records = sum([model.orders, model.customers, model.payments].map(({ ledger }) => ledger.acknowledged));
   return { seed, actions, records, ...model.counts, passed: Object.values(model.counts).every((count) => count === 0) };
 }
 
-async function createWorld({ cluster, disks, cleanups }: Site, durationMs: number): Promise<World> {
+async function createWorld({ cluster, disks, network, cleanups }: Site, durationMs: number): Promise<World> {
   const note = (line: string): void =>
     appendFileSync(join(cluster.dir, 'events.log'), `${new Date().toISOString()} ${line.trimEnd()}\n`);
   const model = new Model(note);
@@ -81,9 +96,25 @@ async function createWorld({ cluster, disks, cleanups }: Site, durationMs: numbe
   const connect: World['connect'] = async () => {
     // A read waits for an open transaction within its deadline.
     const client = await connectSdk(cluster, { deadlineMs: patienceMs / 2 });
-    cleanups.push(() => within(5000, 'closing a client', client.close()));
+    cleanups.push(() => {
+      // After an error or Ctrl-C, programs are still running, and fail when their client closes.
+      model.stop();
+      return within(5000, 'closing a client', client.close());
+    });
     return client.withCodec(json<Numbered>());
   };
   const operator = new Operator(cluster, model, note);
-  return { cluster, disks: disks!, model, operator, durationMs, writers, readers, connect, note };
+  return {
+    cluster,
+    disks: disks!,
+    network: network!,
+    model,
+    operator,
+    durationMs,
+    writers,
+    readers,
+    beforeFault: [],
+    connect,
+    note,
+  };
 }

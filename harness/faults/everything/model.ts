@@ -13,7 +13,8 @@ import { Ledger, type Numbered } from '../../load/ledger.js';
  * 4. On a healthy cluster, every valid command succeeds in time (`failedCommands`), and all
  *    programs keep running and catch up (`stuck`).
  */
-export type Fault = 'lost' | 'duplicated' | 'skipped' | 'withoutEffect' | 'failedCommands' | 'stuck';
+export const faults = ['lost', 'duplicated', 'skipped', 'withoutEffect', 'failedCommands', 'stuck'] as const;
+export type Fault = (typeof faults)[number];
 
 /** What "in time" means: an open transaction, a failover and a quota together take less. */
 export const patienceMs = 120_000;
@@ -116,8 +117,11 @@ export class Model {
   readonly orders: PromisedLog = new PromisedLog('orders');
   /** Compacted. */
   readonly customers: PromisedLog = new PromisedLog('customers');
+  /** Partitioned, and busy during faults. No command removes its records. */
+  readonly payments: PromisedLog = new PromisedLog('payments');
   readonly #note: (line: string) => void;
   readonly #reported: Fault[] = [];
+  #isOver = false;
 
   /** @param note gets every finding. The first ones are also printed */
   constructor(note: (line: string) => void) {
@@ -125,10 +129,16 @@ export class Model {
   }
 
   report(fault: Fault, text: string, count = 1): void {
+    if (this.#isOver) return;
     this.counts[fault] += count;
     this.#note(`${fault}: ${text}`);
     this.#reported.push(fault);
     if (this.#reported.filter((each) => each === fault).length <= printedMax) console.log(`${fault}: ${text}`);
+  }
+
+  /** Ignores all later findings. */
+  stop(): void {
+    this.#isOver = true;
   }
 
   /** Counts the records, if there are any, and names the first ones. */

@@ -5,7 +5,7 @@ import { eventually } from '../../cluster/waiting.js';
 import { Checker } from '../../load/checker.js';
 import type { Numbered, Outcome } from '../../load/ledger.js';
 import type { World } from './actor.js';
-import { idOf, type PromisedLog, patienceMs } from './model.js';
+import { idOf, type Model, type PromisedLog, patienceMs } from './model.js';
 
 export function keysOf(prefix: string, count: number): string[] {
   return Array.from({ length: count }, (_, at) => `${prefix}-${at}`);
@@ -17,10 +17,11 @@ export function recordsOf(records: readonly Numbered[]): { readonly key: string;
 
 /** Starts a writer that goes on with its next records after an error. */
 export function startWriter(
-  { model, writers }: World,
+  { model, writers }: Pick<World, 'model' | 'writers'>,
   log: PromisedLog,
   keys: readonly string[],
   append: (records: readonly Numbered[]) => Promise<unknown>,
+  pauseMs = 100,
 ): void {
   const send = async (records: readonly Numbered[]): Promise<Outcome> => {
     const beganMs = performance.now();
@@ -32,7 +33,7 @@ export function startWriter(
       return (error as CommitlogError).outcome === 'not-applied' ? 'refused' : 'optional';
     }
   };
-  writers.write({ ledger: log.ledger, keys, recordsPerBatch: 2, pauseMs: 100, send });
+  writers.write({ ledger: log.ledger, keys, recordsPerBatch: 2, pauseMs, send });
 }
 
 /** The records of a log or partition before its first open transaction. */
@@ -45,6 +46,13 @@ export function stableRecordsOf(client: Commitlog<Numbered>, log: string): Promi
   return eventually(read, { timeoutMs: patienceMs, pauseMs: 500 });
 }
 
+/** Judges the next record of a read by rule 1. */
+export function judgeRecord(model: Model, log: PromisedLog, checker: Checker, record: Numbered): void {
+  const fault = checker.note(record);
+  if (fault === undefined) return;
+  model.report(fault === 'reordered' ? 'lost' : 'duplicated', `${idOf(record)} is ${fault} in ${log.name}`);
+}
+
 /** Reads a whole log, and judges it by rule 1. Trims and purges may interrupt the read. */
 export async function audit({ model }: World, client: Commitlog<Numbered>, log: PromisedLog): Promise<void> {
   const beganMs = performance.now();
@@ -52,9 +60,7 @@ export async function audit({ model }: World, client: Commitlog<Numbered>, log: 
   const checker = new Checker(log.ledger);
   try {
     for await (const { value } of client.log(log.name).read({ consistency: 'linearizable' })) {
-      const fault = checker.note(value);
-      if (fault === undefined) continue;
-      model.report(fault === 'reordered' ? 'lost' : 'duplicated', `${idOf(value)} is ${fault} in ${log.name}`);
+      judgeRecord(model, log, checker, value);
     }
   } catch (error) {
     const { code, message } = error as CommitlogError;
