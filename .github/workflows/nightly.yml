@@ -19,6 +19,7 @@ jobs:
         include:
           - { name: kafka, run: "pnpm test:kafka" }
           - { name: faults and overload, run: "pnpm cluster:faults" }
+          - { name: fault mutants, run: "pnpm cluster:mutants" }
           - { name: soak, run: "pnpm cluster:soak --minutes 30" }
           - { name: upgrade, run: "pnpm test:upgrade" }
           - { name: http, run: "pnpm test:http --restarts && pnpm test:http-clients --kills 12" }

@@ -7,6 +7,7 @@ import { mutants as backup } from '../../apps/backup/sim/mutants.js';
 import { mutants as appends } from '../../apps/client/sim/appends/mutants.js';
 import { mutants as kafkaGroups } from '../../apps/client/sim/kafka/mutants.js';
 import { mutants as groups } from '../../apps/client/sim/mutants/mutants.js';
+import { mutants as everything } from '../../harness/faults/mutants/mutants.js';
 import { mutants as kv } from '../../packages/kv/sim/mutants/mutants.js';
 import { mutants as journal } from '../../packages/log/sim/journal/mutants.js';
 import { mutants as membership } from '../../packages/membership/sim/mutants/mutants.js';
@@ -27,6 +28,7 @@ const simulations = [
   { simulation: 'housekeeping', mutants: housekeeping, minimum: 2, sources: '.' },
   { simulation: 'appends', mutants: appends, minimum: 6, sources: '.' },
   { simulation: 'backup', mutants: backup, minimum: 14, sources: '.' },
+  { simulation: 'everything', mutants: everything, minimum: 2, sources: '.' },
 ];
 
 it.each(simulations)('$simulation has at least $minimum planted bugs with unique names', ({ mutants, minimum }) => {

@@ -1,5 +1,5 @@
 import { build } from 'esbuild';
-import type { Patch } from './mutant.js';
+import { type Patch, patched } from './mutant.js';
 
 export interface BundleInit {
   /** Path of the worker's main file. */
@@ -48,9 +48,4 @@ export async function bundleWorker(
   });
   const [missed] = patches.filter((patch) => !applied.has(patch));
   if (missed !== undefined) throw new Error(`a patch is of ${missed.file}, which the worker does not import`);
-}
-
-function patched(source: string, { file, find, replace }: Patch): string {
-  if (source.split(find).length !== 2) throw new Error(`a patch of ${file} must match exactly once: ${find}`);
-  return source.replace(find, () => replace);
 }

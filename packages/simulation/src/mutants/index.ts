@@ -6,4 +6,4 @@
  */
 export { type BundleInit, bundleWorker } from './bundle.js';
 export { type Hunt, type HuntedSeed, type HuntInit, hunt, tellHunt } from './hunt.js';
-export type { Mutant, Patch } from './mutant.js';
+export { type Mutant, type Patch, patched } from './mutant.js';

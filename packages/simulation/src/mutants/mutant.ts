@@ -15,3 +15,9 @@ export interface Mutant {
   readonly isRare?: boolean;
   readonly patches: readonly Patch[];
 }
+
+/** @throws Error if the patch does not match exactly once */
+export function patched(source: string, { file, find, replace }: Patch): string {
+  if (source.split(find).length !== 2) throw new Error(`a patch of ${file} must match exactly once: ${find}`);
+  return source.replace(find, () => replace);
+}
