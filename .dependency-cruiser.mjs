@@ -1,3 +1,5 @@
+import { builtinModules } from 'node:module';
+
 /**
  * The layer table. The sources of a package may import only the packages in its row, so imports go
  * down only. scripts/lint/layers.mjs checks these rules.
@@ -216,8 +218,8 @@ export default {
     // Types are dependencies too: a layer that knows another's types knows that layer.
     tsPreCompilationDeps: true,
     skipAnalysisNotInRules: true,
-    // It exists only as `node:ffi`, and the prefix is removed before the lookup.
-    builtInModules: { add: ['ffi'] },
+    // A module such as `node:ffi` is listed with its prefix, but looked up without it.
+    builtInModules: { override: builtinModules.map((name) => name.replace('node:', '')), add: [] },
     doNotFollow: { path: '(^|/)node_modules/' },
     exclude: { path: '^(packages|apps)/[^/]+/(dist|coverage)/' },
     enhancedResolveOptions: {
