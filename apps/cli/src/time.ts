@@ -15,7 +15,8 @@ export function timeOf(text: string): number | undefined {
     const written = Temporal.PlainDateTime.from(`${month}-${day}T${time}`);
     if (zone === undefined) return Date.parse(written.toString());
     return written.toZonedDateTime(/^z$/i.test(zone) ? 'UTC' : zone).epochMilliseconds;
-  } catch {
-    return undefined;
+  } catch (error) {
+    if (error instanceof RangeError) return undefined;
+    throw error;
   }
 }

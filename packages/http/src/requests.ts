@@ -218,8 +218,9 @@ const rfc3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/i;
 function timestamp(text: string): number {
   try {
     if (rfc3339.test(text)) return Temporal.Instant.from(text).epochMilliseconds;
-  } catch {
-    // A day or an hour that does not exist.
+  } catch (error) {
+    // That is a day or an hour that does not exist.
+    if (!(error instanceof RangeError)) throw error;
   }
   throw new HttpError(400, 'Stream-Expires-At must be a time by RFC 3339, such as 2030-01-31T12:00:00Z');
 }
