@@ -5,6 +5,7 @@
  * @packageDocumentation
  */
 export { ChannelCredentials, connectivityState, experimental, Metadata } from '@grpc/grpc-js';
+export { archiveConflict } from './archives.js';
 export type { BlockingTransaction } from './blocking-transaction.js';
 /** @internal */
 export { decodeBlocking, readBlocked } from './blocking-transaction.js';

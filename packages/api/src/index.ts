@@ -16,7 +16,7 @@
 // of another one.
 export { ChannelCredentials, connectivityState, experimental, Metadata, ServerCredentials } from '@grpc/grpc-js';
 /** @internal */
-export { archiveAfterMsMin, archiveAgeSyntax, parseArchiveAge, sumArchives } from './archives.js';
+export { archiveAfterMsMin, archiveAgeSyntax, archiveConflict, parseArchiveAge, sumArchives } from './archives.js';
 export type { BlockingTransaction } from './blocking-transaction.js';
 /** @internal */
 export { blockingText, decodeBlocking, encodeBlocking, readBlocked, trimBlocked } from './blocking-transaction.js';

@@ -1,4 +1,4 @@
-import { archiveAgeSyntax, parseArchiveAge, requireLogName } from '@commitlog/api';
+import { archiveAgeSyntax, archiveConflict, parseArchiveAge, requireLogName } from '@commitlog/api';
 import type { LogSettings } from '@commitlog/broker';
 import type { ActionResults } from '@commitlog/console';
 import { byteUnits, clearerUnit, parseQuantity, timeUnits, type Units } from '@commitlog/runtime';
@@ -84,12 +84,19 @@ function settingsOf(parameters: Parameters, before?: LogSettings): Partial<LogSe
   const maxAgeMs = age === undefined ? before?.retention.maxAgeMs : limitOf(parameters, 'retention', timeUnits);
   const maxBytes = size === undefined ? before?.retention.maxBytes : limitOf(parameters, 'max-bytes', byteUnits);
   const retention = { ...(maxAgeMs !== undefined && { maxAgeMs }), ...(maxBytes !== undefined && { maxBytes }) };
+  const archive = archiveAge === undefined ? undefined : archiveOf(archiveAge);
+  const conflict = archiveConflict(maxAgeMs, (archive ?? before?.archive)?.afterMs);
+  if (conflict !== undefined && (age ?? archiveAge) !== undefined) throw invalid('retention', conflict);
+  const turnsCompactionOn = isSet(parameters, 'compact') && before?.compaction === undefined;
+  if (turnsCompactionOn && (maxAgeMs ?? maxBytes) !== undefined && (age ?? size) === undefined) {
+    throw invalid('compact', 'the retention would also remove the current value of a key: lift it, or give it again');
+  }
   return {
     // The catalog checks the values.
     ...(replicas !== undefined && { replicas: wholeNumber(parameters, 'replicas') as LogSettings['replicas'] }),
     ...((age !== undefined || size !== undefined) && { retention }),
     ...(isSet(parameters, 'compact') && { compaction: before?.compaction ?? {} }),
-    ...(archiveAge !== undefined && { archive: archiveOf(archiveAge) }),
+    ...(archive && { archive }),
   };
 }
 

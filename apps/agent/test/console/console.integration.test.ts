@@ -131,6 +131,9 @@ it('the console shows and changes the logs of a running server', async () => {
   expect(await act('change-log?log=orders&retention=soon')).toMatch('400 retention: expected 30d or 12h');
   for (const unclear of ['retention=7', 'retention=6m', 'max-bytes=10', 'archive-after=6m'])
     expect(await act(`change-log?log=orders&${unclear}`)).toMatch(/^400 .*expected (a unit|min for minutes)/);
+  expect(await act('change-log?log=orders&compact=true')).toMatch(/^400 .*would also remove the current value/);
+  expect(await act('change-log?log=orders&archive-after=90d')).toMatch(/^400 .*before they are archived/);
+  expect(await act('create-log?log=brief&retention=1d&archive-after=2d')).toMatch(/^400 .*before they are archived/);
   expect(await act('create-log?log=brief&ttl=6m')).toMatch('400 ttl: expected min for minutes');
   expect(await act('reset-group?group=mailer&log=chat/42&to=1')).toEqual({ logs: [{ log: 'chat/42', to: 1 }] });
   expect(await get('groups')).toEqual({

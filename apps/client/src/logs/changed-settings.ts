@@ -1,7 +1,6 @@
 /** What a change of some settings means for a log's other ones. It must not remove more records. */
 
-import type { logsV1 } from '@commitlog/api/client';
-import { quantityText, timeUnits } from '@commitlog/runtime';
+import { archiveConflict, type logsV1 } from '@commitlog/api/client';
 import { invalid } from '../failures.js';
 import type { LogDescription } from '../public/logs.js';
 
@@ -37,17 +36,10 @@ export function completedChange(change: Change, log: LogDescription, hasAllLimit
   return { retention, compaction: times };
 }
 
-/**
- * Users of Kafka's `local.retention.ms` expect that retention limits only the disks.
- *
- * @throws CommitlogError `INVALID_ARGUMENT`
- */
+/** @throws CommitlogError `INVALID_ARGUMENT` */
 export function requireTimeToArchive({ maxAgeMs }: logsV1.Retention = {}, { afterMs }: logsV1.Archive = {}): void {
-  if (maxAgeMs === undefined || afterMs === undefined || maxAgeMs > afterMs) return;
-  const [maxAge, after] = [maxAgeMs, afterMs].map((ms) => quantityText(Number(ms), timeUnits));
-  throw invalid(
-    `a retention of ${maxAge} deletes the records before they are archived, which is after ${after}. Retention applies to the archive too: make it longer, archive earlier, or turn the archive off`,
-  );
+  const conflict = archiveConflict(maxAgeMs, afterMs);
+  if (conflict !== undefined) throw invalid(conflict);
 }
 
 function hasLimit({ maxAgeMs, maxBytes }: logsV1.Retention): boolean {

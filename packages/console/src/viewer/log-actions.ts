@@ -133,17 +133,23 @@ export function enableCompaction(log: string, { logId, retention, maxBytes }: Sh
     '• new records without a key, and dead letters',
     '• requests to add partitions',
   ];
-  if (retention ?? maxBytes)
-    warnings.push('', 'The retention limits of this log can still remove the newest record of a key.');
+  const lifted = (retention ?? maxBytes) ? { retention: 'unlimited', 'max-bytes': 'unlimited' } : undefined;
+  if (lifted) {
+    warnings.push(
+      '',
+      'The retention limits of this log are lifted, because they would remove the current value of a key. If you need them, set them again afterwards.',
+    );
+  }
+  const flags = Object.entries(lifted ?? {}).flatMap(([option, value]) => [`--${option}`, value]);
   return {
     name: 'change-log',
     title: `Enable compaction for ${log}`,
     subject: log,
     label: 'Enable',
-    command: () => commandText('log', 'change', log, '--compact'),
+    command: () => commandText('log', 'change', log, '--compact', ...flags),
     warning: async () => warnings.join('\n'),
     run: async ({ server, signal }) => {
-      await server.act('change-log', withLogId({ log, compact: 'true' }, logId), signal);
+      await server.act('change-log', withLogId({ log, compact: 'true', ...lifted }, logId), signal);
       return `Enabled compaction for the log ${log}.`;
     },
   };

@@ -795,7 +795,9 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     expect(log.actions).toEqual([]);
     await page.getByRole('button', { name: 'Enable', exact: true }).click();
     await page.getByText('Enabled compaction').waitFor();
-    expect(log.actions.splice(0)).toEqual(['change-log?log=chat/42&compact=true&log-id=a1']);
+    expect(log.actions.splice(0)).toEqual([
+      'change-log?log=chat/42&compact=true&retention=unlimited&max-bytes=unlimited&log-id=a1',
+    ]);
     await page.close();
   });
 
