@@ -60,7 +60,7 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
   #ready: Promise<void> | undefined;
   #writable: WritableStream<T> | undefined;
   #closing: Promise<void> | undefined;
-  /** Whether the program has got an error from any call. */
+  /** Whether the program has got an error from any call since its last append. */
   #isFailureSeen = false;
   #onFailureSeen: (() => void) | undefined;
 
@@ -219,13 +219,15 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
   #handOut<R>(appended: Promise<R>): Promise<R> {
     const wasClosed = this.#closing !== undefined;
     const hasIgnoredFailure = this.#onFailureSeen !== undefined;
+    // A program that appends after an error may not know that the producer has stopped.
+    this.#isFailureSeen = false;
     const promise: WatchedPromise<R> = new WatchedPromise((resolve, reject) => {
       appended.then(resolve, (error: CommitlogError) => {
         if (promise.isAwaited) this.#seen(error);
         else if (!wasClosed && this.#sender.end !== undefined) {
           this.#reportFailure(error);
           promise.onAwaited = () => this.#seen(error);
-          if (!hasIgnoredFailure) promise.allowRejection();
+          if (!hasIgnoredFailure || this.#isFailureSeen) promise.allowRejection();
         }
         reject(error);
       });

@@ -49,9 +49,29 @@ test.for([
     'const producer = missing.producer(); for (;;) { producer.append(1); await new Promise(setImmediate); }',
     'PRODUCER_FAILED',
   ],
+  [
+    'an append to a producer whose first failure it has caught',
+    'const producer = orders.producer(); await producer.append(1n).catch(() => {}); producer.append(2)',
+    'has stopped before all its records were acknowledged',
+  ],
   ['the end of a worker', "client.consumer({ group: 'a', logs: 'orders' }).run()", 'INVALID_ARGUMENT'],
 ])('a program fails if it ignores the failure of %s', async ([, statements, text], { expect }) => {
   expect(await run(statements!)).toMatchObject({ code: 1, stderr: expect.stringContaining(text!) });
+});
+
+test('a program that awaits `ready` after each append can catch a failure from between them', async ({ expect }) => {
+  const statements = `
+    const producer = missing.producer();
+    try {
+      for (;;) {
+        producer.append(1);
+        await producer.ready;
+        await new Promise((resolve) => process.once('warning', resolve));
+      }
+    } catch ({ code }) {
+      console.log(code);
+    }`;
+  expect(await run(statements)).toEqual({ stdout: 'LOG_NOT_FOUND\n', stderr: expect.any(String) });
 });
 
 test.for([
