@@ -183,6 +183,7 @@ test('a log with a retention limit becomes compacted only with a decision about 
   const { logs } = client;
   await logs.create('limited', { retention: { maxAge: '7d' } });
   await expect(logs.change('limited', { compact: true })).rejects.toThrow('retention: {}');
+  await expect(logs.change('limited', { compact: true, retention: { maxBytes: 1e9 } })).rejects.toThrow('maxAge');
   expect((await logs.describe('limited')).compaction).toBeUndefined();
   const { compaction, retention } = await logs.change('limited', { compact: true, retention: {} });
   expect({ compaction, retention }).toEqual({ compaction: {}, retention: {} });

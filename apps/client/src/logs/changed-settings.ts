@@ -15,18 +15,20 @@ type Change = Pick<logsV1.ChangeLogRequest, 'retention' | 'compaction' | 'enable
 export function completedChange(change: Change, log: LogDescription, hasAllLimits: boolean): Change {
   const { retention: given, compaction, enablesCompaction, archive } = change;
   const before = { maxAgeMs: wire(log.retention.maxAgeMs), maxBytes: wire(log.retention.maxBytes) };
-  // The servers refuse to compact a log with an archive.
-  const turnsCompactionOn = enablesCompaction && log.compaction === undefined && log.archive === undefined;
-  if (turnsCompactionOn && hasLimit(before) && given === undefined) {
-    throw invalid(
-      `compact: the retention of "${log.name}" would also remove the current value of a key. To keep all keys, add retention: {}. To keep the retention, repeat it`,
-    );
-  }
   const retention =
     given === undefined || hasAllLimits || !hasLimit(given)
       ? given
       : { maxAgeMs: given.maxAgeMs ?? before.maxAgeMs, maxBytes: given.maxBytes ?? before.maxBytes };
-  if (archive !== undefined || (retention ?? before).maxAgeMs !== before.maxAgeMs) {
+  // The servers refuse to compact a log with an archive.
+  const turnsCompactionOn = enablesCompaction && log.compaction === undefined && log.archive === undefined;
+  const { maxAgeMs, maxBytes } = retention ?? before;
+  if (turnsCompactionOn && (maxAgeMs !== given?.maxAgeMs || maxBytes !== given?.maxBytes)) {
+    const limit = maxAgeMs === given?.maxAgeMs ? 'maxBytes' : 'maxAge';
+    throw invalid(
+      `compact: the retention limit ${limit} of "${log.name}" would also remove the current value of a key. To keep all keys, pass retention: {}. To keep the limit, repeat it`,
+    );
+  }
+  if (archive !== undefined || maxAgeMs !== before.maxAgeMs) {
     requireTimeToArchive(retention ?? before, archive ?? { afterMs: wire(log.archive?.afterMs) });
   }
   const times = compaction && {

@@ -328,8 +328,8 @@ export interface Logs {
    * changes meanwhile, possibly with its own result. So it must not compute relative values, such
    * as half of a limit.
    *
-   * @throws CommitlogError `INVALID_ARGUMENT` if it turns compaction on for a log with a retention
-   * limit and has no `retention`, or if the retention would end before records are archived
+   * @throws CommitlogError `INVALID_ARGUMENT` if it turns compaction on and neither lifts nor
+   * repeats a retention limit, or if the retention would end before records are archived
    */
   change(name: string, settings: LogChange | ((log: LogDescription) => LogChange)): Promise<LogDescription>;
   /**
