@@ -84,22 +84,20 @@ describe('events', () => {
     expect(pairsOf((await (await open('growing/1'))('ready')).records)).toEqual(['a=3']);
   });
 
-  it('name the records that a trim of a new partition may have outdated, which values leave out', async () => {
+  it('bring back no replaced value after a trim of a new partition', async () => {
     const log = await client.partitioned('trimmed', 1);
-    const readyOf = async (name: string) => JSON.parse((await (await open(name))('ready')).data!);
+    const loaded = async () => pairsOf((await (await open('trimmed'))('ready')).records);
+    await log.append(bytes('kept'), { key: 'd' });
     await log.append(bytes('old'), { key: 'a' });
     await client.logs.change('trimmed', { partitions: 2 });
     await (await client.partitioned('trimmed')).append(bytes('new'), { key: 'a' });
-    expect(await readyOf('trimmed')).toEqual({});
+    expect(await loaded()).toEqual(['d=kept', 'a=old', 'a=new']);
     await client.logs.trim('trimmed/1', { before: 1 });
     for (const node of cluster.agents.keys()) {
       const response = await get('/values/trimmed?key=a', node);
       expect(response.resume().statusCode).toBe(404);
     }
-    expect(await readyOf('trimmed')).toEqual({ mayBeOutdated: [{ partition: 0, beforeOffset: 1 }] });
-    expect(await readyOf('trimmed/1')).toEqual({});
-    await client.logs.trim('trimmed/0', { before: 1 });
-    expect(await readyOf('trimmed')).toEqual({});
+    expect(await loaded()).toEqual(['d=kept']);
   });
 
   it('keep bytes, line breaks and deletions while their log becomes compacted', async () => {

@@ -103,7 +103,7 @@ export { lettersNameOf, sourceNameOf } from './letter-names.js';
 export { defaultLog, hasHyphenPart, isClassicLogName, isLogName, logNameProblem, requireLogName } from './log-name.js';
 /** @internal */
 export { cutErrorText, explainWait, retryErrorsMax } from './log-status.js';
-export { laterPlacesOf, type OutdatedRange, outdatedByTrim } from './outdated-records.js';
+export { laterPlacesOf } from './outdated-records.js';
 export {
   isPartitionHash,
   type PartitionHash,

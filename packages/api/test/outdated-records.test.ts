@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { homesOf, laterPlacesOf, outdatedByTrim, type PartitionLayout, partitioningOf } from '../src/index.js';
+import { homesOf, laterPlacesOf, type PartitionLayout, partitioningOf } from '../src/index.js';
 
 /** Each partition has got 10 records in each generation since it exists. */
 function layoutOf(counts: readonly number[]): PartitionLayout {
@@ -29,15 +29,4 @@ it('a key does not continue in a partition whose earlier records may not have en
   const keys = Array.from({ length: 100 }, (_, at) => Buffer.from(`${at}`));
   const key = keys.find((each) => homesOf(each, layout.partitioning).join() === '1,0')!;
   expect(laterPlacesOf(key, { partition: 1, offset: 5 }, layout)).toEqual([]);
-});
-
-it.each([
-  { counts: [1, 2, 4], partition: 3, offset: 0, outdated: '' },
-  { counts: [1, 2, 4], partition: 3, offset: 1, outdated: '1:10,0:10' },
-  { counts: [1, 2, 4], partition: 0, offset: 25, outdated: '' },
-  { counts: [2, 3], partition: 0, offset: 10, outdated: '' },
-  { counts: [2, 3], partition: 0, offset: 11, outdated: '1:10' },
-])('with $counts partitions, a trim to $partition:$offset outdates $outdated', ({ counts, outdated, ...start }) => {
-  const ranges = outdatedByTrim(start, layoutOf(counts)).map((each) => `${each.partition}:${each.beforeOffset}`);
-  expect(ranges.join()).toBe(outdated);
 });

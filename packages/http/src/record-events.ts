@@ -41,13 +41,13 @@ export class RecordEvents implements LiveRead {
   }
 
   /** Resolves when it is time for the next page. Rejects if the response ends while it is full. */
-  async send({ reset, waiting, records, position, isReady, mayBeOutdated }: RecordPage): Promise<void> {
+  async send({ reset, waiting, records, position, isReady }: RecordPage): Promise<void> {
     const { response, ended, clock } = this.#with;
     this.#endIfExpired();
     // A browser takes an event together with its id, or neither. JSON has no line breaks.
     const event = (type: string, data: string): string => `event: ${type}\ndata: ${data}\nid: ${position}\n\n`;
     const data = JSON.stringify(reset === undefined ? records.map(recordJson) : { reason: reset });
-    const ready = isReady ? event('ready', JSON.stringify({ mayBeOutdated })) : '';
+    const ready = isReady ? event('ready', '{}') : '';
     const type = reset === undefined ? 'records' : 'reset';
     const text = waiting === undefined ? event(type, data) + ready : waitingEvent(waiting, position);
     if (!this.#write(text)) await once(response, 'drain', { signal: ended.signal });

@@ -32,8 +32,6 @@ export interface RecordPage {
   readonly position: string;
   /** Whether the reader has caught up with this page. */
   readonly isReady: boolean;
-  /** Only with `isReady`: the records whose keys may have lost a newer record to a trim. */
-  readonly mayBeOutdated?: readonly { readonly partition: number; readonly beforeOffset: number }[] | undefined;
 }
 
 export interface KeyedRecord {

@@ -1,5 +1,3 @@
-import type { OutdatedRange } from '@commitlog/api';
-
 export interface FeedOptions {
   /** Where a new reader begins, and one that must start over. */
   readonly from: 'start' | 'end';
@@ -30,8 +28,6 @@ export interface FeedPage {
   readonly position: string;
   /** Whether the reader has caught up with this page, for the first time since call or reset. */
   readonly isReady: boolean;
-  /** Only with `isReady`: the records whose keys may have lost a newer record to a trim. */
-  readonly mayBeOutdated?: readonly OutdatedRange[] | undefined;
 }
 
 /** Leave the loop, or abort the caller's signal, to end the feed. */

@@ -1,10 +1,18 @@
 import { setMaxListeners } from 'node:events';
-import { ApiError, awaitedAncestors, type OutdatedRange, outdatedByTrim, type PartitionProgress } from '@commitlog/api';
+import {
+  ApiError,
+  awaitedAncestors,
+  laterPlacesOf,
+  type PartitionLayout,
+  type PartitionProgress,
+  type RecordPlace,
+} from '@commitlog/api';
 import type { CatalogLog } from '@commitlog/catalog';
 import { type Clock, hasErrorCode, TaskLimit } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';
 import type { FeedOptions, FeedPage, FeedPages } from '../calls/feed-types.js';
 import type { Permissions } from '../calls/permissions.js';
+import type { LogBounds } from '../calls/read-types.js';
 import type { LogReader } from '../reads/log-reader.js';
 import type { StreamUses } from '../requests/stream-uses.js';
 import { missingLog } from '../routing/missing-log.js';
@@ -19,7 +27,7 @@ export interface FeedComponents {
   readonly permissions: Permissions;
   readonly names: NameResolver;
   readonly logs: () => Pick<Logs, 'catalog'> | undefined;
-  readonly reader: Pick<LogReader, 'read'>;
+  readonly reader: Pick<LogReader, 'read' | 'bounds'>;
   readonly uses: Pick<StreamUses, 'hold'>;
   readonly clock: Clock;
   /** Of all feeds of the node. */
@@ -61,6 +69,8 @@ class Feed {
   /** These two have one entry for each partition. */
   #logs: readonly CatalogLog[] = [];
   #places: Place[] = [];
+  /** By partition, at the start of the feed. Empty if it reads nothing from before a growth. */
+  #bounds: readonly LogBounds[] = [];
   /** The reason of a wait that the reader has not heard of. */
   #waiting: string | undefined;
 
@@ -84,6 +94,7 @@ class Feed {
       release = uses.hold(this.#logs[0]!);
       this.#places = await this.#firstPlaces(options);
       yield { ...this.#pageOf([], false), reset };
+      await this.#findTrims();
       yield* this.#laterPages();
     } finally {
       caller.signal.removeEventListener('abort', end);
@@ -104,7 +115,7 @@ class Feed {
       }
       signal.throwIfAborted();
       this.#startPartitions();
-      const records = this.#buffer.take();
+      const records = this.#withoutOutdated(this.#buffer.take());
       for (const at of new Set(records.map(({ partition }) => partition)))
         permissions.require('consume', this.#logs[at]!.name);
       const isReady: boolean = !wasReady && this.#logs.every((_, at) => this.#started.get(at)?.hasCaughtUp);
@@ -123,26 +134,42 @@ class Feed {
 
   /** The places match only while the buffer is empty. */
   #pageOf(records: FeedPage['records'], isReady: boolean): FeedPage {
-    const page = { records, position: formatPosition(this.#places, idsOf(this.#logs)), isReady };
-    const mayBeOutdated = isReady ? this.#outdatedRanges() : [];
-    return mayBeOutdated.length === 0 ? page : { ...page, mayBeOutdated };
+    return { records, position: formatPosition(this.#places, idsOf(this.#logs)), isReady };
   }
 
-  /** A position does not tell what the reader has missed, so this counts all trims. */
-  #outdatedRanges(): readonly OutdatedRange[] {
+  /** `undefined` for a partition that is followed by its own name. */
+  #layout(): PartitionLayout | undefined {
     // A growth writes its count to the new partitions first.
     const partitioning = this.#logs.at(-1)!.partition;
-    // A partition that is followed by its own name has no records of the others.
-    if (partitioning?.count !== this.#logs.length) return [];
-    const layout = { partitioning, generationEnds: this.#logs.map(({ partition }) => partition?.generationEnds ?? []) };
-    const starts = this.#logs.map((_, at) => this.#started.get(at)!.startOffset!);
-    const ends = [...starts];
-    for (const [at, offset] of starts.entries()) {
-      for (const { partition, beforeOffset } of outdatedByTrim({ partition: at, offset }, layout))
-        ends[partition] = Math.max(ends[partition]!, beforeOffset);
+    if (partitioning?.count !== this.#logs.length) return undefined;
+    return { partitioning, generationEnds: this.#logs.map(({ partition }) => partition?.generationEnds ?? []) };
+  }
+
+  /** A record from before a growth counts only if no later partition of its key was trimmed. */
+  async #findTrims(): Promise<void> {
+    const layout = this.#layout();
+    const growths = layout?.partitioning.earlierCounts?.length;
+    if (layout === undefined || growths === undefined) return;
+    const lastEndOf = (at: number): number => layout.generationEnds[at]![growths - 1] ?? Number.POSITIVE_INFINITY;
+    if (this.#places.every(({ offset = 0 }, at) => offset >= lastEndOf(at))) return;
+    this.#bounds = await Promise.all(
+      this.#logs.map(({ name, id: logId }) =>
+        this.#turns.run(() => this.#with.reader.bounds(name, this.#caller, { logId })),
+      ),
+    );
+    for (const [at, { startOffset }] of this.#bounds.entries()) {
+      // A trim that would hide further records now makes the reader start over.
+      if (startOffset <= lastEndOf(at)) this.#places[at]!.offset ??= startOffset;
     }
-    return ends.flatMap((beforeOffset, partition) =>
-      beforeOffset > starts[partition]! ? { partition, beforeOffset } : [],
+  }
+
+  #withoutOutdated(records: FeedPage['records']): FeedPage['records'] {
+    const layout = records.length > 0 && this.#bounds.length > 0 ? this.#layout() : undefined;
+    if (layout === undefined) return records;
+    const isTrimmed = ({ partition, offset }: RecordPlace): boolean =>
+      (this.#bounds[partition]?.startOffset ?? 0) > offset;
+    return records.filter(
+      (record) => record.key === undefined || !laterPlacesOf(record.key, record, layout).some(isTrimmed),
     );
   }
 
@@ -220,6 +247,7 @@ class Feed {
         partition,
         place: this.#places[partition]!,
         idleBytesMax: idleBytesMax / this.#logs.length,
+        firstEnd: this.#bounds[partition]?.endOffset,
       };
       const feed = new PartitionFeed(settings, components);
       this.#started.set(partition, feed);

@@ -24,6 +24,8 @@ export interface PartitionFeedSettings {
   readonly place: Place;
   /** A read that waits still refers to its last slice. After a larger one, it is opened again. */
   readonly idleBytesMax: number;
+  /** Where the feed has caught up. Default: the end at the first read. */
+  readonly firstEnd?: number | undefined;
 }
 
 export interface PartitionFeedComponents {
@@ -55,8 +57,6 @@ const readOptions = {
 export class PartitionFeed {
   /** Whether it has reached the end that the log had at the first read. */
   hasCaughtUp = false;
-  /** The first offset that the log had at the first read. */
-  startOffset: number | undefined;
   readonly #settings: PartitionFeedSettings;
   readonly #with: PartitionFeedComponents;
   #firstEnd: number | undefined;
@@ -66,6 +66,7 @@ export class PartitionFeed {
   constructor(settings: PartitionFeedSettings, components: PartitionFeedComponents) {
     this.#settings = settings;
     this.#with = components;
+    this.#firstEnd = settings.firstEnd;
   }
 
   /**
@@ -97,7 +98,6 @@ export class PartitionFeed {
     let [hasTurn, readBytes] = [true, 0];
     for await (const slice of reader.read({ log: log.name, logId: log.id }, { ...readOptions, ...start }, caller)) {
       this.#noteRemovals(slice);
-      this.startOffset ??= slice.trimmedOffset ?? 0;
       if (!(await this.#add(slice, hasTurn))) return;
       this.#firstEnd ??= slice.endOffset;
       this.hasCaughtUp ||= slice.nextOffset >= Math.max(this.#firstEnd, slice.compaction?.historyEnd ?? 0);
