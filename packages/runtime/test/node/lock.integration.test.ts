@@ -95,6 +95,19 @@ async function settle(attempts: readonly Promise<Lock>[]): Promise<{ locks: Lock
 }
 
 describe('an owner in this process', () => {
+  test.runIf(process.platform === 'linux')('needs one descriptor for each lock inside of its directory', async () => {
+    const outer = await nodeFiles.lock(directory);
+    const path = join(directory, 'logs', 'orders');
+    await fs.mkdir(path, { recursive: true });
+    const before = await readdir('/proc/self/fd');
+    const inner = await nodeFiles.lock(path);
+    expect(await readdir('/proc/self/fd')).toHaveLength(before.length + 1);
+    await outer.release();
+    await expect(nodeFiles.lock(path)).rejects.toThrow(LockedError);
+    await inner.release();
+    await (await nodeFiles.lock(path)).release();
+  });
+
   test('keeps a second one out until it releases the lock, and is named in the error', async () => {
     const lock = await nodeFiles.lock(directory);
     await expect(nodeFiles.lock(directory)).rejects.toMatchObject({ directory, holder: `process ${process.pid}` });
