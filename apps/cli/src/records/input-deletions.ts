@@ -44,8 +44,8 @@ export class InputDeletions {
   }
 
   /**
-   * Passes the records on. A tombstone waits until its key has left the other partitions, so no
-   * table shows an older value meanwhile, and an acknowledged line is a complete deletion.
+   * Passes the records on. A tombstone waits until its key has left the other partitions, so an
+   * acknowledged line is a complete deletion.
    */
   async *recordsOf(groups: AsyncIterable<readonly InputRecord[]>): AsyncGenerator<InputRecord> {
     const { tombstone, shared } = this.#settings;
@@ -78,7 +78,7 @@ export class InputDeletions {
   } {
     const deletingLines = this.#deletingLine;
     if (deletingLines <= lines.appendedLines) return { text: report, details: lines };
-    const ahead = `Tombstones up to ${unit} ${count(deletingLines)} may have deleted values that another partitioner had written. To complete these deletions, repeat the input from ${unit} ${count(lines.appendedLines + 1)}.\n`;
+    const ahead = `Tombstones up to ${unit} ${count(deletingLines)} may have deleted keys that another partitioner had written. To complete these deletions, repeat the input from ${unit} ${count(lines.appendedLines + 1)}.\n`;
     return { text: `${lines.possibleLines === 0 ? '' : report}${ahead}`, details: { ...lines, deletingLines } };
   }
 

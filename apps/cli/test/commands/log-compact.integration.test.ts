@@ -1,3 +1,4 @@
+import { partitionOf } from '@commitlog/api';
 import { expect, it } from 'vitest';
 import { lastLine, type TypedOptions, typed } from '../command-line.js';
 import { oneNode } from '../one-node.js';
@@ -81,6 +82,18 @@ it('reports a deletion in other partitions whose line is not in the log', async 
   );
   expect(err).toMatch(/Tombstones up to line 2 .* repeat the input from line 1/);
   expect(err).not.toContain('Nothing');
+});
+
+it('brings back no replaced value if the input ends before its deletion', async () => {
+  await run('log create early --compact --partitions 2 --hash crc32 --content-type application/json');
+  await run('log change early --key-placement any');
+  const home = partitionOf('ada', { count: 2, hash: 'crc32' });
+  await run(`produce --log early/${home} --format ndjson`, lines({ key: 'ada', value: '1' }));
+  await run(`produce --log early/${1 - home} --format ndjson`, lines({ key: 'ada', value: '2' }));
+  const { input } = lines({ key: 'ada', value: '{' }, { key: 'ada', tombstone: true });
+  // In one chunk, the deletion in the other partition precedes the refusal of the first line.
+  await run('produce --log early --format ndjson', { input: [Buffer.concat(input)] });
+  expect(await run('get --log early ada')).toMatchObject({ status: 1, out: '' });
 });
 
 it('deletes in no partition after another command has taken its name', async () => {

@@ -241,7 +241,12 @@ export class StepWriter {
     const findAll = () => Promise.all(deletions.map(straysOf));
     const found = await callOutput({ log: this.#init.to, kind: 'open' }, this.#worker, this.#with, findAll);
     if (found === undefined) return false;
-    const batches = batchesOf(found.flat());
+    // Without the copies, an older value of such a key would count until the step is written.
+    const spread = deletions.filter((_, at) => found[at]!.length > 0);
+    return (await this.#writeAside(batchesOf(spread))) && (await this.#writeAside(batchesOf(found.flat())));
+  }
+
+  async #writeAside(batches: ReadonlyMap<number, readonly RecordInput[]>): Promise<boolean> {
     if (!(await this.#takeOver([...batches.keys()]))) return false;
     const tombstones = [...batches].map(([at, records]) => this.#outputs.get(at)!.writeAside(records));
     return (await Promise.all(tombstones)).every((outcome) => outcome === 'written');

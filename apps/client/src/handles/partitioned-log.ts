@@ -128,7 +128,12 @@ export class PartitionedView<T> implements PartitionedLog<T> {
     const { count } = router.partitioning;
     return {
       producer,
-      appendStray: (partition, options) => sender.appendTo(partition, localCopyOf(tombstoneOf(options, this.#nowMs))),
+      appendStray: async (partition, options) => {
+        const tombstone = tombstoneOf(options, this.#nowMs);
+        // Without the copy, an older value of the key would count until the caller's tombstone.
+        await sender.append(tombstone);
+        return await sender.appendTo(partition, localCopyOf(tombstone));
+      },
       hasGrown: () => router.partitioning.count > count,
     };
   }

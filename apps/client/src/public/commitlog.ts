@@ -326,7 +326,7 @@ export interface BareProducer<T> {
   readonly hasGrown: () => boolean;
 }
 
-/** Appends an empty value with these options, which make it a tombstone. */
+/** Deletes a key in its own partition, and then removes its copy from this one. */
 export type AppendStray = (partition: number, tombstone: RecordOptions) => Promise<unknown>;
 
 /** The result of a deletion in the partitions that the hash of its key does not select. */

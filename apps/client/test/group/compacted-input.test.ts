@@ -119,20 +119,34 @@ test('a crash after a tombstone in another partition repeats and loses no result
   const { world, findStray, start, remove, home, other } = withStrayKey();
   const first = start();
   await world.pass(1000);
-  world.stalled.add(home);
+  const add = world.add.bind(world);
+  world.add = (log, records) => {
+    if (log === other) world.stalled.add(home);
+    return add(log, records);
+  };
   remove();
   await world.pass(1000);
   first.abandon();
   await world.pass(10_000);
   const written = world.valuesOf(other);
-  expect([written.length, world.valuesOf(home)]).toEqual([2, []]);
+  expect([written.length, world.valuesOf(home)]).toEqual([2, ['']]);
   world.stalled.clear();
   findStray.mockResolvedValue([]);
   world.assign('in', { epoch: 2 });
   world.assigned[0]!.isUnfinished = true;
   world.owner = start().memberId;
   await world.pass(3000);
-  expect([world.valuesOf(other), world.valuesOf(home), world.cursors.get('in')]).toEqual([written, [''], 2]);
+  expect([world.valuesOf(other), world.valuesOf(home), world.cursors.get('in')]).toEqual([written, ['', ''], 2]);
+});
+
+test('transform removes a copy only after a tombstone has replaced all older values', async () => {
+  const { world, start, remove, home, other } = withStrayKey();
+  start();
+  await world.pass(1000);
+  world.stalled.add(home);
+  remove();
+  await world.pass(1000);
+  expect(world.valuesOf(other)).toHaveLength(1);
 });
 
 test('a former owner deletes no key in another partition', async () => {
@@ -157,5 +171,5 @@ test('transform waits while a partition cannot be searched', async () => {
   remove();
   start();
   await world.pass(3000);
-  expect([world.valuesOf(other).length, world.valuesOf(home), world.cursors.get('in')]).toEqual([2, [''], 2]);
+  expect([world.valuesOf(other).length, world.valuesOf(home), world.cursors.get('in')]).toEqual([2, ['', ''], 2]);
 });

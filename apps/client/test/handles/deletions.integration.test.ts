@@ -145,5 +145,5 @@ test('a tombstone from transform reaches each partition with its key, once the l
   await client.logs.change('copied', { compact: true });
   await client.log('original').delete('ada');
   await expect.poll(() => consumer.logs[0]?.cursor, { timeout: 120_000 }).toBe(2);
-  expect(await values()).toEqual(['new deleted deleted', 'old deleted', '']);
+  expect(await values()).toEqual(['new deleted deleted deleted', 'old deleted', '']);
 });
