@@ -42,6 +42,7 @@ export class PartitionedLookup {
   readonly #lookup: KeyLookup;
   readonly #with: PartitionedLookupComponents;
   #newest: Candidate | undefined;
+  #hasMetLocalTombstone = false;
 
   constructor(log: NamedLogs, lookup: KeyLookup, components: PartitionedLookupComponents) {
     this.#log = log;
@@ -57,6 +58,11 @@ export class PartitionedLookup {
       return await keys.find([permissions.require('consume', homes[0]!)], this.#lookup, caller);
     permissions.requireAll('consume', this.#log);
     await this.#searchAll(homes);
+    // A local tombstone follows a write to the key's own partition, which was searched earlier.
+    if (this.#hasMetLocalTombstone) {
+      const own = await keys.find(homes, { ...this.#lookup, notBeforeMs: this.#newest?.timeMs }, caller);
+      if (own !== undefined) this.#consider(own);
+    }
     if (this.#newest === undefined) return undefined;
     const { found, isDeletion } = this.#newest;
     return !isDeletion && (await this.#isBeforeTrim(found)) ? undefined : found;
@@ -98,7 +104,10 @@ export class PartitionedLookup {
 
   #consider(found: FoundKey): void {
     const record = recordOf(found);
-    if (isLocalTombstone(record)) return;
+    if (isLocalTombstone(record)) {
+      this.#hasMetLocalTombstone = true;
+      return;
+    }
     const { partition } = this.#placeOf(found);
     const candidate = { found, timeMs: appendTimeOf(found.batch), isDeletion: isTombstone(record), partition };
     if (this.#newest === undefined || replaces(candidate, this.#newest)) this.#newest = candidate;
