@@ -52,6 +52,8 @@ export class History {
   readonly mayLackResults: Set<string> = new Set();
   /** The same for dead letters whose replay may repeat results. */
   readonly mayRepeatResults: Set<string> = new Set();
+  /** Members whose last sync has said that they search a replay after a crash. */
+  readonly replaySearchers: Set<string> = new Set();
   readonly #with: HistoryComponents;
   readonly #logs: Map<string, LogHistory> = new Map();
   /** When each member sent its last answered request. */
@@ -87,6 +89,9 @@ export class History {
   sent({ memberId, progressFormat, held }: groupsV1.GroupMember): void {
     this.#formats.set(memberId, progressFormat);
     for (const log of held) this.lanesOf(log.logId)?.reported(memberId, log);
+    const isSearching = held.some(({ logId, recovery }) => logId.endsWith('.replay') && recovery?.isOver === false);
+    if (isSearching) this.replaySearchers.add(memberId);
+    else this.replaySearchers.delete(memberId);
   }
 
   /** A member continues at an offset, and so skips the records before it. */

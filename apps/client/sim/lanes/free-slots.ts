@@ -67,7 +67,9 @@ export class FreeSlots {
     const { world, history, members } = this.#with;
     const { id } = this.#log;
     const waiting = (): string[] => records.filter((record) => !history.jobs.started.has(record));
-    const isFree = (member: string): boolean => history.jobs.hasFreeSlot(member, id, this.#lanes.running);
+    // A search after a crash runs its records alone, also in a replay.
+    const isFree = (member: string): boolean =>
+      !history.replaySearchers.has(member) && history.jobs.hasFreeSlot(member, id, this.#lanes.running);
     const endMs = world.nowMs + 12 * idleMsMax;
     for (let idleMs = 0; waiting().length > 0; await world.pass(stepMs)) {
       if (members().every(isFree) && !history.lanesOf(id)!.isSearching) idleMs += stepMs;
