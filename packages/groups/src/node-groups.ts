@@ -95,7 +95,12 @@ export class NodeGroups {
     const { parts, transactions } = this.coordinator;
     this.transactions = new TransactionAdministration({ ...parts, transactions, clock });
     const { batchBytesMax } = components;
-    this.atomicAppends = new AtomicAppends({ broker, batchBytesMax, coordinator: (caller) => this.#callsFor(caller) });
+    this.atomicAppends = new AtomicAppends({
+      broker,
+      clock,
+      batchBytesMax,
+      coordinator: (caller) => this.#callsFor(caller),
+    });
     this.service = coordinatorService(this.coordinator, system);
     void this.#followLeadership();
   }

@@ -3,8 +3,9 @@ import { subjectOf } from '@commitlog/auth/server';
 import type { Appended, Broker, Caller, Session } from '@commitlog/broker';
 import { toApiError } from '@commitlog/broker/internal';
 import { setProducer } from '@commitlog/record/format';
-import { bufferOf } from '@commitlog/runtime';
+import { bufferOf, type Clock, Pace } from '@commitlog/runtime';
 import { requireGroupName } from '../requests.js';
+import { writesPerTurn } from './markers.js';
 import {
   type ProducerClaim,
   type RequestCalls,
@@ -17,6 +18,7 @@ import {
 
 export interface AtomicAppendsComponents {
   readonly broker: Pick<Broker, 'session'>;
+  readonly clock: Clock;
   /** Its calls outlast the caller, so that an attempt is also aborted if its client has left. */
   readonly coordinator: (caller: Caller) => RequestCalls;
   /** The size of the largest batch that the cluster accepts now. */
@@ -104,7 +106,7 @@ export class AtomicAppends {
     const appendToAll = async (): Promise<readonly RequestResult[]> => {
       const [refused] = (await coordinator.addLogs(claim, logs)).refused;
       if (refused !== undefined) throw refusalOf(refused, logs);
-      return await appendAll(parts, claim, session);
+      return await appendAll(parts, claim, { session, clock: this.#with.clock });
     };
     const results = await appendToAll().catch(abort);
     const moved = cursor && { ...cursor, nextOffset: Number(cursor.nextOffset) };
@@ -133,7 +135,9 @@ export class AtomicAppends {
     const missing = (await session.locate(names, { isForAppend: true })).find((each) => each instanceof ApiError);
     if (missing !== undefined) throw missing;
     const parts = new Map<string, Part>();
+    const pace = new Pace({ clock: this.#with.clock });
     for (const { log, logId, batch, expectedOffset } of appends) {
+      if (!pace.tryNext()) await pace.next();
       const name = session.permissions.require('produce', log);
       const id = logId ?? (await session.names.ownerOf(name, 'confirmed'))?.id;
       if (id === undefined)
@@ -167,7 +171,11 @@ async function requireId(name: string, id: string, { names }: Session): Promise<
  * An open batch fails the conditions of other writers. So conditional batches go one by one, in the
  * order of their logs' ids: otherwise two rivals could each take one log, and both fail.
  */
-async function appendAll(parts: readonly Part[], claim: ProducerClaim, session: Session): Promise<RequestResult[]> {
+async function appendAll(
+  parts: readonly Part[],
+  claim: ProducerClaim,
+  { session, clock }: { readonly session: Session; readonly clock: Clock },
+): Promise<RequestResult[]> {
   const appended = new Map<Part, Appended>();
   const append = async (part: Part): Promise<void> => {
     const { name: log, id: logId, batch, expectedOffset } = part;
@@ -181,7 +189,15 @@ async function appendAll(parts: readonly Part[], claim: ProducerClaim, session: 
   };
   const conditional = parts.filter(({ expectedOffset }) => expectedOffset !== undefined);
   for (const part of conditional.sort((one, other) => (one.id < other.id ? -1 : 1))) await append(part);
-  await Promise.all(parts.filter(({ expectedOffset }) => expectedOffset === undefined).map(append));
+  const failed = new AbortController();
+  const pace = new Pace({ clock, signal: failed.signal }, writesPerTurn);
+  const others = parts.filter(({ expectedOffset }) => expectedOffset === undefined);
+  try {
+    await Promise.all(others.map((part) => pace.next().then(() => append(part))));
+  } catch (error) {
+    failed.abort(error);
+    throw error;
+  }
   return parts.map((part) => {
     const { baseOffset, term, appendTime } = appended.get(part)!;
     return { baseOffset, term, appendTime };

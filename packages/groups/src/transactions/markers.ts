@@ -1,6 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import type { Marker } from '@commitlog/replicated-log';
-import { backoffMs, type Clock, type Logger, sleep, withTimeout } from '@commitlog/runtime';
+import { backoffMs, type Clock, type Logger, Pace, sleep, withTimeout } from '@commitlog/runtime';
 import type { AddedLogs, TransactionLog } from './transaction-calls.js';
 import type { StoredId } from './transaction-records.js';
 
@@ -17,6 +17,8 @@ export interface MarkerWriterComponents {
 
 type Refusal = AddedLogs['refused'][number];
 
+/** Number of a transaction's logs whose marker or batch is sent in one turn of the event loop. */
+export const writesPerTurn = 64;
 const attemptMsMax = 30_000;
 const retryMs = { first: 20, max: 1000 };
 /** Minimum interval between two warnings. One stopped log delays many transactions. */
@@ -48,7 +50,8 @@ export class MarkerWriter {
     marker: Marker,
     isWanted: () => boolean,
   ): Promise<readonly Refusal[] | undefined> {
-    const results = await Promise.all(logs.map((log) => this.#writeTo(log, marker, isWanted)));
+    const pace = new Pace({ clock: this.#with.clock }, writesPerTurn);
+    const results = await Promise.all(logs.map((log) => pace.next().then(() => this.#writeTo(log, marker, isWanted))));
     return results.includes('given up') ? undefined : results.filter((result) => typeof result === 'object');
   }
 

@@ -58,7 +58,8 @@ function copyOfFirst({ test, id }: Awaited<ReturnType<typeof withId>>, refusal?:
     ...{ permissions: { require: () => 'a' }, names: { ownerOf: async () => test.a } },
   } as unknown as Session;
   const broker = { session: () => session };
-  const appends = new AtomicAppends({ broker, coordinator: () => test.calls, batchBytesMax: () => 1000 });
+  const { clock } = test.groups.system;
+  const appends = new AtomicAppends({ broker, clock, coordinator: () => test.calls, batchBytesMax: () => 1000 });
   const copy = { transactionalId: id, number: 1n, attempt: 1, appends: [{ log: 'a', batch: Buffer.alloc(0) }] };
   const caller = { principal: { kind: 'client', subject: 'alice' } } as unknown as Caller;
   return test.result(appends.append(copy, caller).catch(({ code, metadata }) => ({ code, metadata })));
