@@ -9,6 +9,7 @@ import type { Commitlog, WorkerSettings } from '@commitlog/client';
 import { forEachNumber } from '../../../scripts/kit/load.js';
 import { kafkajsOf, patientKafkajs } from '../../cluster/kafka-access.js';
 import type { ProcessCluster } from '../../cluster/process-cluster.js';
+import { eventually } from '../../cluster/waiting.js';
 
 export interface Stage {
   readonly count: number;
@@ -156,16 +157,22 @@ function firstOf(reading: AsyncIterable<unknown>): Promise<unknown> {
   return reading[Symbol.asyncIterator]().next();
 }
 
-/** Resolves when a new worker has got this number of records. */
+/** Settles when a new worker has got this number of records. Rejects if it had an error. */
 function consume(client: Commitlog, options: WorkerSettings<Uint8Array>, count: number): Promise<void> {
   return new Promise((resolve, reject) => {
     let handled = 0;
+    let failure: Error | undefined;
     const handle = (): void => {
       handled += 1;
-      if (handled === count) resolve();
+      if (handled < count) return;
+      if (failure === undefined) resolve();
+      else reject(new Error(`a worker has recovered from: ${failure.message}`));
+    };
+    const error = (cause: Error): void => {
+      failure ??= cause;
     };
     client
-      .consumer({ ...options, on: { error: reject } })
+      .consumer({ ...options, on: { error } })
       .run(handle)
       .catch(reject);
   });
@@ -185,7 +192,9 @@ function connectAndAsk(cluster: ProcessCluster): Promise<unknown> {
   const target = cluster.addressOf(cluster.nodes[0]!);
   const channel = new ApiChannel({ target }, { credentials: cluster.credentials('writer') });
   cluster.stopped.addEventListener('abort', () => channel.close());
-  return channel.client(logV1.LogDefinition).getServers({ log: '' }, { timeoutMs: 120_000 });
+  const client = channel.client(logV1.LogDefinition);
+  // A handshake may time out, because one process makes all of them. The SDK tries again too.
+  return eventually(() => client.getServers({ log: '' }), { pauseMs: 1000 });
 }
 
 /** Each live read has a connection of its own, and stays open. */
