@@ -218,8 +218,8 @@ export default {
     // Types are dependencies too: a layer that knows another's types knows that layer.
     tsPreCompilationDeps: true,
     skipAnalysisNotInRules: true,
-    // A module such as `node:ffi` is listed with its prefix, but looked up without it.
-    builtInModules: { override: builtinModules.map((name) => name.replace('node:', '')), add: [] },
+    // `node:ffi` is listed with its prefix, but looked up without it.
+    builtInModules: { override: [...builtinModules, 'ffi'], add: [] },
     doNotFollow: { path: '(^|/)node_modules/' },
     exclude: { path: '^(packages|apps)/[^/]+/(dist|coverage)/' },
     enhancedResolveOptions: {
