@@ -54,6 +54,21 @@ async function expectNodes(count: number): Promise<void> {
   assert.equal(await kubelet.commitlog(['consume', '--log', 'orders', '--linearizable']), appended);
 }
 
+const upgrade = (flags: string): Promise<string> =>
+  shell(`helm upgrade log deploy/helm/commitlog --reuse-values ${flags}`);
+const strategy = (): Promise<string> =>
+  shell('kubectl get statefulset log-commitlog -o jsonpath={.spec.updateStrategy.type}');
+/** These change when a pod is replaced. */
+const podIds = (...indexes: readonly number[]): Promise<string> =>
+  shell(`kubectl get pod ${indexes.map((index) => `log-commitlog-${index}`).join(' ')} -o jsonpath={..metadata.uid}`);
+
+/** Takes pods down until they get the annotation `repair` with this value. */
+async function breakPods(indexes: readonly number[], repair: string): Promise<void> {
+  const names = indexes.map((index) => `log-commitlog-${index}`);
+  kubelet.isBroken = ({ name, annotations }) => names.includes(name) && annotations?.repair !== repair;
+  await shell(`kubectl delete pod ${names.join(' ')}`);
+}
+
 const steps: Readonly<Record<string, () => Promise<void>>> = {
   // Argo CD runs the job before any other resource exists.
   async firstSync() {
@@ -75,6 +90,29 @@ const steps: Readonly<Record<string, () => Promise<void>>> = {
     await kubelet.expectKafka({ topic: 'outside', bootstrap: outside[0]!, brokers: outside });
     // Clients without a certificate need the keys for tokens.
     await kubelet.commitlog(['token', 'create', '--log', 'inside', '--allow', 'consume', '--ttl', '1min']);
+  },
+  async whileAPodIsDown() {
+    await breakPods([0], 'one');
+    const ready = await podIds(1, 2);
+    await upgrade('--set dashboard.enabled=true --wait');
+    assert.equal(await strategy(), 'RollingUpdate');
+
+    await assert.rejects(upgrade('--set podAnnotations.repair=none,podWaitSeconds=5'), /log-commitlog-rollout/);
+    assert.match(kubelet.outputOf('log-commitlog-rollout'), /Not ready after 5 s: log-commitlog-0\. To keep/);
+    assert.deepEqual([await podIds(1, 2), await strategy()], [ready, 'OnDelete']);
+
+    await upgrade('--set podAnnotations.repair=one,podWaitSeconds=120 --wait');
+    assert.deepEqual(kubelet.outputOf('log-commitlog-rollout').match(/\d$/gm), ['0', '2', '1']);
+    assert.equal(await strategy(), 'RollingUpdate');
+    await expectNodes(3);
+  },
+  async withoutAQuorum() {
+    await breakPods([0, 1], 'two');
+    await shell('kubectl wait pod/log-commitlog-2 --for condition=ready=false --timeout 2m');
+    await upgrade('--set podAnnotations.repair=two --wait');
+    assert.equal(await shell('kubectl get pods -o jsonpath={..annotations.repair}'), 'two two two');
+    await expectNodes(3);
+    kubelet.isBroken = () => false;
   },
   async withoutLookup() {
     await follow('## Argo CD and other tools');

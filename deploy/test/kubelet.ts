@@ -34,12 +34,14 @@ interface Pod {
     readonly name: string;
     readonly uid: string;
     readonly labels: Readonly<Record<string, string>>;
+    readonly annotations?: Readonly<Record<string, string>>;
   };
   readonly spec: {
     readonly subdomain?: string;
     readonly serviceAccountName: string;
     readonly volumes: readonly PodVolume[];
     readonly containers: readonly {
+      readonly name: string;
       readonly command?: readonly string[];
       readonly args?: readonly string[];
       readonly workingDir?: string;
@@ -78,6 +80,8 @@ const outsideName = 'log.example.com';
  * knows the volumes, probes and variables that the chart uses.
  */
 export class Kubelet {
+  /** Chooses the new pods whose nodes do not start. */
+  isBroken: (pod: Pod['metadata']) => boolean = () => false;
   readonly #kubernetes: Kubernetes;
   readonly #network: Network;
   readonly #image: Image;
@@ -116,7 +120,7 @@ export class Kubelet {
   /** The last output of all pods, for error messages. */
   get output(): string {
     return [...this.#running.values()]
-      .filter(({ state }) => state !== 'Succeeded false')
+      .filter(({ state }) => !state.startsWith('Succeeded'))
       .map(({ pod, container }) => `${pod.metadata.name}:\n${container.output.slice(-3000)}`)
       .join('\n');
   }
@@ -205,7 +209,7 @@ export class Kubelet {
     const image = { ...this.#image, config: { ...config, WorkingDir: workingDir ?? config.WorkingDir } };
     const container = await Container.start(image, place, {
       entrypoint: command,
-      command: args,
+      command: this.isBroken(metadata) ? ['--version'] : args,
       environment,
       volumes: [...mounts, { source: this.#hosts, target: '/etc/hosts', isReadOnly: true }],
     });
@@ -259,14 +263,19 @@ export class Kubelet {
   async #report(running: Running): Promise<void> {
     const { pod, place, container } = running;
     const probe = pod.spec.containers[0]!.readinessProbe?.httpGet.path;
+    const { isRunning } = container;
     let phase = 'Running';
-    if (!container.isRunning) phase = (await container.ended()) === 0 ? 'Succeeded' : 'Failed';
-    const isReady = phase === 'Running' && (probe === undefined || (await isOk(place.host, probe)));
-    const state = `${phase} ${isReady}`;
+    // Only a broken pod outlives its container. Others end, so that their controller restarts them.
+    if (!isRunning && !this.isBroken(pod.metadata)) phase = (await container.ended()) === 0 ? 'Succeeded' : 'Failed';
+    const isReady = isRunning && (probe === undefined || (await isOk(place.host, probe)));
+    const state = `${phase} ${isReady} ${isRunning}`;
     if (state === running.state) return;
     running.state = state;
     const conditions = ['Ready', 'ContainersReady'].map((type) => ({ type, status: isReady ? 'True' : 'False' }));
-    const status = { phase, podIP: place.host, podIPs: [{ ip: place.host }], conditions };
+    const containerStatuses = [
+      { name: pod.spec.containers[0]!.name, state: isRunning ? { running: {} } : { waiting: {} } },
+    ];
+    const status = { phase, podIP: place.host, podIPs: [{ ip: place.host }], conditions, containerStatuses };
     // The pod may have been deleted meanwhile.
     await this.#kubernetes.ask('PATCH', `${pods}/${pod.metadata.name}/status`, { status }).catch(() => undefined);
   }

@@ -2,6 +2,9 @@
 # the cluster before their pods end.
 replicas: 3
 
+# If an upgrade or rollback begins while a pod is down: how long it waits for each pod to become ready.
+podWaitSeconds: 120
+
 image:
   repository: commitlog
   # Default: the chart's appVersion.
@@ -145,7 +148,7 @@ resources:
   limits:
     memory: 1Gi
 
-# Of the jobs for certificates and scaling, and of `helm test`.
+# Of the jobs for certificates, scaling and upgrades, and of `helm test`.
 jobResources:
   requests:
     cpu: 100m

@@ -3,34 +3,15 @@
  * the members of the cluster. It fails only if pods would end that the cluster may still need: any
  * other upgrade must be able to repair a cluster that does not answer.
  */
-import { readFileSync } from 'node:fs';
+import { findStatefulSet, nodePods } from './kubernetes.mjs';
 import { resize } from './resize.mjs';
 
-const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = process.env;
-const { NAMESPACE, RELEASE, INSTANCE, REPLICAS, VOTERS } = process.env;
-const server = `https://${host.includes(':') ? `[${host}]` : host}:${port}`;
-const token = readFileSync('/var/run/secrets/kubernetes.io/serviceaccount/token', 'utf8');
-
-/**
- * Reads from Kubernetes' API. Returns `undefined` if the resource does not exist.
- *
- * @param {string} path
- */
-async function find(path) {
-  const headers = { authorization: `Bearer ${token}` };
-  const response = await fetch(`${server}${path}`, { headers, signal: AbortSignal.timeout(30_000) });
-  if (response.status === 404) return undefined;
-  if (!response.ok) throw new Error(`cannot read ${path}: ${await response.text()}`);
-  return await response.json();
-}
+const { NAMESPACE, RELEASE, REPLICAS, VOTERS } = process.env;
 
 /** Pods count too, because they run without a StatefulSet while their volumes are enlarged. */
 async function currentReplicas() {
-  const set = await find(`/apis/apps/v1/namespaces/${NAMESPACE}/statefulsets/${RELEASE}`);
-  const labels = `app.kubernetes.io/instance=${INSTANCE},app.kubernetes.io/component=node`;
-  const { items } = await find(`/api/v1/namespaces/${NAMESPACE}/pods?labelSelector=${encodeURIComponent(labels)}`);
-  const indexes = items.flatMap(({ metadata }) => new RegExp(`^${RELEASE}-(\\d+)$`).exec(metadata.name)?.[1] ?? []);
-  return Math.max(set?.spec.replicas ?? 0, ...indexes.map((index) => Number(index) + 1));
+  const [set, pods] = [await findStatefulSet(), await nodePods()];
+  return Math.max(set?.spec.replicas ?? 0, ...pods.keys().map((index) => index + 1));
 }
 
 // Process 1 ignores this signal by default, and would work against the job that replaces this one.

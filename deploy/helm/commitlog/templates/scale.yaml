@@ -14,6 +14,7 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   {{- include "commitlog.scaleMetadata" (dict "root" . "weight" 0 "deletion" "before-hook-creation") | nindent 2 }}
+    helm.sh/hook-output-log-policy: hook-failed
 spec:
   backoffLimit: 0
   # Its log can be read for a day.
@@ -49,7 +50,7 @@ spec:
 apiVersion: v1
 kind: ConfigMap
 metadata: {{- $beforeJob | nindent 2 }}
-data: {{- (.Files.Glob "files/{scale,resize}.mjs").AsConfig | nindent 2 }}
+data: {{- (.Files.Glob "files/{scale,resize,kubernetes}.mjs").AsConfig | nindent 2 }}
 ---
 apiVersion: v1
 kind: ServiceAccount
