@@ -48,7 +48,7 @@ test('runs a worker', async () => {
 const fakeTimersTest = `
 import { connect, text } from 'commitlog';
 import { createTestCluster } from 'commitlog/testing';
-import { expect, test, vi } from 'vitest';
+const { expect, test, vi } = await import('vitest');
 
 test('runs a worker under fake timers', async () => {
   vi.useFakeTimers();

@@ -9,10 +9,10 @@ import type { ConsoleRequest } from '../../src/console/request.js';
 
 // The group "billing" has a cursor in the log "orders".
 describe.each([
-  { rights: ['admin group billing', 'produce log orders', 'admin log orders'], isAllowed: false },
-  { rights: ['admin group billing', 'consume log orders'], isAllowed: true, only: { ids: ['id'] } },
-  { rights: ['admin group billing', 'admin log billing', 'admin log orders'], isAllowed: true },
-])('a token with $rights', ({ rights, isAllowed, only }) => {
+  { rights: ['admin group billing', 'admin log billing', 'produce log orders'], isAllowed: false },
+  { rights: ['admin group billing', 'consume log orders'], isAllowed: true },
+  { rights: ['admin group billing', 'admin log orders'], isAllowed: true },
+])('a token with $rights', ({ rights, isAllowed }) => {
   const mayUse = (name: string, actions: readonly string[] = [], _isRequired?: boolean, kind = 'log'): boolean =>
     actions.some((action) => rights.includes(`${action} ${kind} ${name}`));
   const session = brokerWith({}).session({ ...caller, mayUse });
@@ -31,7 +31,9 @@ describe.each([
     const { DeleteGroups } = groupAdministrationHandlers(client, components);
     const { results } = await DeleteGroups!({ groupsNames: ['billing'] }, {} as RequestContext);
     expect(results![0]!.errorCode).toBe(isAllowed ? undefined : errorCodes.GROUP_AUTHORIZATION_FAILED);
-    expect(remove.mock.calls.map(([request]) => request)).toEqual(isAllowed ? [{ group: 'billing', only }] : []);
+    expect(remove.mock.calls.map(([request]) => request)).toEqual(
+      isAllowed ? [{ group: 'billing', only: { ids: ['id'] } }] : [],
+    );
   });
 
   it(`${isAllowed ? 'changes' : 'does not change'} the cursor in the console`, async () => {

@@ -678,8 +678,8 @@ test('more members than a server accepts in a call take several', async () => {
 });
 
 test.each([
-  ['a plain object', { status: 503 }, '{ status: 503 }'],
-  ['an object without a prototype', Object.create(null), '[Object: null prototype] {}'],
+  ['a plain object', { status: 503 }, 'status: 503'],
+  ['an object without a prototype', Object.create(null), 'an object without a message'],
   ['a string', 'no such customer', 'no such customer'],
 ])('a dead letter describes %s that the handler has thrown', async (_, thrown, description) => {
   const world = new ModelWorld();
