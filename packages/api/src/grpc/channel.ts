@@ -1,3 +1,4 @@
+import { TaskLimit } from '@commitlog/runtime';
 import { type ChannelCredentials, Client } from '@grpc/grpc-js';
 import type { ServiceDefinition } from '../service.js';
 import { type Caller, clientOf, type ServiceClient } from './client.js';
@@ -5,6 +6,9 @@ import { boundConnections, shareConnections } from './connector.js';
 import { ClientConnections } from './framed-calls/client-connections.js';
 import { channelOptions, defaultDeadline, type Limits, limitsOf } from './limits.js';
 import type { CallObserver } from './observer.js';
+
+/** Further calls wait in order. Node.js ends a connection on which 10,000 wait for a stream. */
+const unaryCallsMax = 4096;
 
 export interface ChannelInit {
   /** `host:port`, or another target for which a resolver is registered. */
@@ -75,6 +79,7 @@ export class ApiChannel {
       observers,
       target: init.target,
       deadlineMs: defaultDeadline(init.deadlineMs),
+      unaryCalls: connectionsOf === undefined ? new TaskLimit(unaryCallsMax) : connectionsOf.#caller.unaryCalls,
       isClosed: false,
     };
   }

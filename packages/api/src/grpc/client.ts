@@ -1,3 +1,4 @@
+import type { TaskLimit } from '@commitlog/runtime';
 import {
   type CallOptions,
   type Client,
@@ -84,6 +85,8 @@ export interface Caller {
   readonly observers: readonly CallObserver[];
   readonly target: string;
   readonly deadlineMs: number;
+  /** Shared by the channels that share connections. */
+  readonly unaryCalls: TaskLimit;
   isClosed: boolean;
 }
 
@@ -106,19 +109,22 @@ async function unary(
 ): Promise<unknown> {
   const bytes = encode(method.requestType, request);
   const { metadata, options, observation } = begin(caller, path, 'unary', settings);
-  return new Promise((resolve, reject) => {
-    const answered = (error: ServiceError | null, response?: unknown): void => {
-      unlink();
-      if (error === null) resolve(response);
-      else reject(errorOf(error, settings.signal));
-      end(observation, error, addressOf(call, caller));
-    };
-    const call = observation.run(() =>
-      caller.grpc.makeUnaryRequest(path, same, decoder(method, observation), bytes, metadata, options, answered),
-    );
-    observation.messagesSent += 1;
-    const unlink = linkSignal(settings.signal, call);
-  });
+  const send = () =>
+    new Promise((resolve, reject) => {
+      const answered = (error: ServiceError | null, response?: unknown): void => {
+        unlink();
+        if (error === null) resolve(response);
+        else reject(errorOf(error, settings.signal));
+        end(observation, error, addressOf(call, caller));
+      };
+      const call = observation.run(() =>
+        caller.grpc.makeUnaryRequest(path, same, decoder(method, observation), bytes, metadata, options, answered),
+      );
+      observation.messagesSent += 1;
+      const unlink = linkSignal(settings.signal, call);
+      if (settings.signal?.aborted) call.cancel();
+    });
+  return await caller.unaryCalls.run(send);
 }
 
 function serverStream(

@@ -218,3 +218,10 @@ it('ends the error of a refused connection with its reason', async () => {
   expect(code).toBe('UNAVAILABLE');
   expect(message).toMatch(/ECONNREFUSED 127\.0\.0\.1:\d+\.?$/);
 });
+
+it('keeps a connection on which over 10,000 calls begin together', async () => {
+  const log = logClient((await serve()).target);
+  const calls = Array.from({ length: 10_500 }, () => log.produce(produceRequest('one'), { timeoutMs: 600_000 }));
+  const outcomes = await Promise.allSettled(calls);
+  expect(outcomes.find(({ status }) => status === 'rejected')).toBeUndefined();
+}, 600_000);
