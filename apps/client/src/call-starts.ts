@@ -1,18 +1,16 @@
 import { type Clock, Queue, type Timer } from '@commitlog/runtime';
 
-/** Maximum number of reads without a first response. A node answers them in about 0.2 s. */
-const unansweredMax = 512;
 /**
- * After this time without a response, those reads no longer count, in ms. They probably wait for
- * a stopped server or a quorum, and must not hold up the reads of other logs.
+ * After this time without a response, those calls no longer count, in ms. They probably wait for
+ * a stopped server or a quorum, and must not hold up the calls for other logs.
  */
 const stalledMs = 250;
 
-/** One attempt at a read, until its first response or its end. */
-export interface ReadStart {
+/** One attempt at a call, until its first response or its end. */
+export interface CallStart {
   /**
    * Absent if the attempt may begin at once. Resolves when it may, or has ended, with the time for
-   * which the servers were answering other reads meanwhile, in ms.
+   * which the servers were answering other calls meanwhile, in ms.
    */
   readonly turn: Promise<number> | undefined;
   /** Call this for each response. */
@@ -26,24 +24,27 @@ interface Attempt {
 }
 
 /**
- * Limits the reads of a client that have no first response. If thousands were sent together, most
+ * Limits the calls of a client that have no first response. If thousands were sent together, most
  * would time out in the server's queue, and be sent again.
  */
-export class ReadStarts {
+export class CallStarts {
   readonly #clock: Clock;
+  readonly #unansweredMax: number;
   readonly #unanswered = new Set<Attempt>();
   readonly #waiting = new Queue<Attempt>();
   #answeredMs = Number.NEGATIVE_INFINITY;
   /** Runs while attempts wait. */
   #stallTimer: Timer | undefined;
 
-  constructor(clock: Clock) {
+  /** @param unansweredMax by default the number of reads that a node answers in about 0.2 s */
+  constructor(clock: Clock, unansweredMax: number = 512) {
     this.#clock = clock;
+    this.#unansweredMax = unansweredMax;
   }
 
-  enter(): ReadStart {
+  enter(): CallStart {
     const sinceMs = this.#clock.monotonicMs();
-    const waited = this.#unanswered.size < unansweredMax ? undefined : Promise.withResolvers<number>();
+    const waited = this.#unanswered.size < this.#unansweredMax ? undefined : Promise.withResolvers<number>();
     const attempt: Attempt = { isOver: false, begin: () => waited?.resolve(Math.max(0, this.#answeredMs - sinceMs)) };
     if (waited === undefined) this.#unanswered.add(attempt);
     else this.#waiting.push(attempt);
@@ -63,7 +64,7 @@ export class ReadStarts {
   }
 
   #admit(): void {
-    while (this.#waiting.length > 0 && this.#unanswered.size < unansweredMax) {
+    while (this.#waiting.length > 0 && this.#unanswered.size < this.#unansweredMax) {
       const attempt = this.#waiting.shift()!;
       if (!attempt.isOver) this.#unanswered.add(attempt);
       attempt.begin();

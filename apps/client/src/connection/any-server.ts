@@ -54,7 +54,7 @@ export async function askAnyServer<T, C extends object = Condition>(
   const { isRepeatable = true, isShortRead = false, feature, deadlineAdvice, signal, readCondition } = options;
   const { clock, random } = scope.components;
   const deadlineMs = Math.min(options.deadlineMs ?? Number.POSITIVE_INFINITY, scope.init.deadlineMs);
-  const endMs = clock.monotonicMs() + deadlineMs;
+  let endMs = clock.monotonicMs() + deadlineMs;
   const backoff = new Backoff(random);
   let attemptEndMs = isShortRead ? clock.monotonicMs() + deadlineMs / 3 : endMs;
   const timeLeft = (): CallTimeout => ({ timeoutMs: Math.max(attemptEndMs - clock.monotonicMs(), 1) });
@@ -66,10 +66,24 @@ export async function askAnyServer<T, C extends object = Condition>(
   for (;;) {
     if (scope.isClosed) throw closed('the client');
     if (signal?.aborted) throw aborted(signal);
+    const start = scope.connections.requestStarts.enter();
     try {
-      return await (condition === undefined ? scope.keepOpenFor(attempt()) : attempt());
+      if (start.turn !== undefined) {
+        const busyMs = await start.turn;
+        if (scope.isClosed || signal?.aborted) continue;
+        // With the default deadline, a busy cluster only slows the caller down.
+        if (scope.init.isPatient && options.deadlineMs === undefined) {
+          endMs += busyMs;
+          attemptEndMs += busyMs;
+        }
+      }
+      const result = await (condition === undefined ? scope.keepOpenFor(attempt()) : attempt());
+      start.answered();
+      return result;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
+      if (!isPassing(error)) start.answered();
+      start.end();
       if (scope.isClosed && error.code === 'CANCELLED') throw closed('the client');
       const delayMs = backoff.nextMs();
       // The server reports an open transaction shortly before the deadline of the attempt.
@@ -81,6 +95,8 @@ export async function askAnyServer<T, C extends object = Condition>(
       scope.connections.requireFittingTls();
       attemptEndMs = endMs;
       await sleep(delayMs, clock);
+    } finally {
+      start.end();
     }
   }
 }

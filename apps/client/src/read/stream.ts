@@ -18,6 +18,7 @@ import {
   termOf,
 } from '@commitlog/record';
 import { Backoff, bufferOf, type Clock, type Random, sleep, untilAborted } from '@commitlog/runtime';
+import type { CallStart, CallStarts } from '../call-starts.js';
 import type { Directory } from '../cluster/directory.js';
 import type { ZoneServers } from '../cluster/zone-servers.js';
 import { CommitlogError } from '../errors.js';
@@ -26,7 +27,6 @@ import type { ReadFrom } from '../public/reading.js';
 import type { BatchPlace } from '../public/record.js';
 import type { LogCalls } from '../shared/shared-calls.js';
 import { LeaderPreference, type LeaderPreferenceComponents } from './leader-preference.js';
-import type { ReadStart, ReadStarts } from './read-starts.js';
 import { ZonePreference } from './zone-preference.js';
 
 export interface BatchStreamInit {
@@ -58,7 +58,7 @@ export interface BatchStreamInit {
 export interface ReadComponents extends LeaderPreferenceComponents {
   readonly client: Pick<LogCalls, 'read'>;
   /** Shared by all reads of the client. */
-  readonly starts: ReadStarts;
+  readonly starts: CallStarts;
   readonly directory: Directory;
   /** Whether there is a connection to any server of the cluster. */
   readonly isConnected: () => boolean;
@@ -251,7 +251,7 @@ export class BatchStream {
   }
 
   /** While the servers answer the reads before this one, its wait does not use up the deadline. */
-  async #awaitTurn({ turn, end }: ReadStart): Promise<void> {
+  async #awaitTurn({ turn, end }: CallStart): Promise<void> {
     const { signal } = this.#init;
     signal.addEventListener('abort', end, { once: true });
     const busyMs = await turn!;

@@ -2,7 +2,8 @@ import { ApiError } from '@commitlog/api/client';
 import { sleep } from '@commitlog/runtime';
 import { nodeRandom as random } from '@commitlog/runtime/node';
 import { expect, test } from 'vitest';
-import type { CallTimeout } from '../../src/connection/any-server.js';
+import { CallStarts } from '../../src/call-starts.js';
+import { askAnyServer, type CallTimeout } from '../../src/connection/any-server.js';
 import { LogsClient } from '../../src/logs/logs-client.js';
 import { VirtualClock } from '../append/network.js';
 
@@ -19,9 +20,34 @@ test('lists logs within the deadline although the first server never answers', a
     init: { deadlineMs: 9000 },
     components: { clock, random },
     logs: { listLogs },
-    connections: { requireFittingTls() {} },
+    connections: { requireFittingTls() {}, requestStarts: new CallStarts(clock) },
   };
   const logs = new LogsClient(scope as never).list()[Symbol.asyncIterator]();
   const [first] = await Promise.all([logs.next(), clock.pass(9000)]);
   expect(first.done).toBe(true);
 });
+
+test.each([
+  { isPatient: true, answered: 100 },
+  { isPatient: false, answered: 20 },
+])(
+  'sends few of many calls at a time; with isPatient: $isPatient, $answered succeed',
+  async ({ isPatient, answered }) => {
+    const clock = new VirtualClock();
+    let [open, openMax] = [0, 0];
+    const call = async ({ timeoutMs }: CallTimeout) => {
+      openMax = Math.max(openMax, ++open);
+      await sleep(Math.min(100, timeoutMs), clock);
+      open -= 1;
+      if (timeoutMs < 100) throw new ApiError('DEADLINE_EXCEEDED', 'no response');
+    };
+    const scope = {
+      init: { deadlineMs: 1050, isPatient },
+      components: { clock, random },
+      connections: { requireFittingTls() {}, requestStarts: new CallStarts(clock, 2) },
+    };
+    const calls = Array.from({ length: 100 }, () => askAnyServer(scope as never, call, { feature: 'answer' }));
+    const [outcomes] = await Promise.all([Promise.allSettled(calls), clock.pass(6000)]);
+    expect([openMax, outcomes.filter(({ status }) => status === 'fulfilled').length]).toEqual([2, answered]);
+  },
+);

@@ -1,8 +1,8 @@
 import { ApiError } from '@commitlog/api/client';
 import { encodeBatch, stampBatch } from '@commitlog/record';
 import { expect, test } from 'vitest';
+import { CallStarts } from '../../src/call-starts.js';
 import type { Directory } from '../../src/cluster/directory.js';
-import { ReadStarts } from '../../src/read/read-starts.js';
 import { BatchStream, type ReadComponents } from '../../src/read/stream.js';
 import { SeededRandom, VirtualClock } from '../append/network.js';
 
@@ -40,7 +40,7 @@ async function follow(terms: readonly number[], { stored = 0, failing = '', pref
     {
       ...{ client, directory: directory as unknown as Directory, random: new SeededRandom(1), clock },
       ...{ isConnected: () => true, prefersLeader: () => prefersLeader },
-      starts: new ReadStarts(clock),
+      starts: new CallStarts(clock),
       observer: { resuming: (_error, _offset, delayMs) => queueMicrotask(() => void clock.pass(delayMs + 1)) },
     },
   );

@@ -1,15 +1,15 @@
 import { ApiError } from '@commitlog/api/client';
 import { sleep, TaskLimit } from '@commitlog/runtime';
 import { expect, test } from 'vitest';
+import { CallStarts } from '../../src/call-starts.js';
 import type { Directory } from '../../src/cluster/directory.js';
-import { ReadStarts } from '../../src/read/read-starts.js';
 import { BatchStream } from '../../src/read/stream.js';
 import { SeededRandom, VirtualClock } from '../append/network.js';
 
 /** A client whose server answers 512 reads in 100 ms, in their order, and none of `stopped`. */
 function rig(deadlineMs: number) {
   const clock = new VirtualClock();
-  const [starts, server] = [new ReadStarts(clock), new TaskLimit(512)];
+  const [starts, server] = [new CallStarts(clock), new TaskLimit(512)];
   const requested: string[] = [];
   const outcomes: string[] = [];
   const read = (log: string, signal = new AbortController().signal): void => {

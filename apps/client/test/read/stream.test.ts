@@ -2,8 +2,8 @@ import { ApiError } from '@commitlog/api/client';
 import { encodeBlank, stampBatch } from '@commitlog/record';
 import { sleep } from '@commitlog/runtime';
 import { expect, test } from 'vitest';
+import { CallStarts } from '../../src/call-starts.js';
 import type { Directory } from '../../src/cluster/directory.js';
-import { ReadStarts } from '../../src/read/read-starts.js';
 import { BatchStream } from '../../src/read/stream.js';
 import { SeededRandom, VirtualClock } from '../append/network.js';
 
@@ -30,7 +30,7 @@ test.each([
           throw new ApiError('UNAVAILABLE', 'the cause');
         },
       },
-      starts: new ReadStarts(clock),
+      starts: new CallStarts(clock),
       directory: { refresh() {} } as unknown as Directory,
       random: new SeededRandom(1),
       clock,
@@ -64,7 +64,7 @@ test('waits beyond its deadline while the server announces pauses, and not after
           await sleep(60_000, clock, how.signal);
         },
       },
-      starts: new ReadStarts(clock),
+      starts: new CallStarts(clock),
       directory: { refresh() {} } as unknown as Directory,
       ...{ random: new SeededRandom(1), clock, isConnected: () => true, prefersLeader: () => false },
     },
@@ -97,7 +97,7 @@ test.each([
           throw new ApiError('CANCELLED', 'the read was cancelled');
         },
       },
-      starts: new ReadStarts(clock),
+      starts: new CallStarts(clock),
       directory: { refresh() {} } as unknown as Directory,
       ...{ random: new SeededRandom(1), clock, isConnected: () => true, prefersLeader: () => false },
       observer: {
@@ -150,7 +150,7 @@ test('ends at the first confirmed end, although some transaction is always open'
           }
         },
       },
-      starts: new ReadStarts(clock),
+      starts: new CallStarts(clock),
       directory: { refresh() {} } as unknown as Directory,
       ...{ random: new SeededRandom(1), clock, isConnected: () => true, prefersLeader: () => false },
     },

@@ -2,9 +2,9 @@ import { ApiError, type logV1 } from '@commitlog/api/client';
 import { encodeBatch, stampBatch } from '@commitlog/record';
 import { untilAborted } from '@commitlog/runtime';
 import { expect, onTestFinished, test } from 'vitest';
+import { CallStarts } from '../../src/call-starts.js';
 import { answerOf, Directory } from '../../src/cluster/directory.js';
 import { ZoneServers } from '../../src/cluster/zone-servers.js';
-import { ReadStarts } from '../../src/read/read-starts.js';
 import { BatchStream } from '../../src/read/stream.js';
 import { SharedCalls } from '../../src/shared/shared-calls.js';
 import { SeededRandom, VirtualClock } from '../append/network.js';
@@ -58,7 +58,7 @@ function following(zoneName: string, { connected = all, prefersLeader = false, e
     {
       ...{ client: calls.callsOf(cluster), directory: cluster, zone, random: new SeededRandom(1), clock },
       ...{ isConnected: () => true, prefersLeader: () => prefersLeader },
-      starts: new ReadStarts(clock),
+      starts: new CallStarts(clock),
     },
   );
   const offsets: number[] = [];

@@ -1,6 +1,7 @@
 import { ApiError, type groupsV1 } from '@commitlog/api/client';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, test } from 'vitest';
+import { CallStarts } from '../../src/call-starts.js';
 import type { LogScope } from '../../src/connection/log-scope.js';
 import { type ConsumerInput, transactorOf } from '../../src/transaction/transactor.js';
 
@@ -26,7 +27,7 @@ function rig({ slow = '', silent = '', refusal = undefined as ApiError | undefin
   };
   const first = {
     ...{ groups, init: { deadlineMs: 30_000 }, components: { clock, random: { uint32: () => 0 } } },
-    connections: { cluster: { batchBytesMax: 8 * 2 ** 20 } },
+    connections: { cluster: { batchBytesMax: 8 * 2 ** 20 }, requestStarts: new CallStarts(clock) },
     finishBeforeClose: (work: unknown) => work,
   };
   const transactor = transactorOf({ first } as unknown as LogScope);
