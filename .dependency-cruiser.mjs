@@ -78,8 +78,7 @@ export const layers = {
   http: ['runtime'],
   kafka: ['record', 'runtime'],
   record: ['runtime'],
-  // It imports the console only for deprecated aliases.
-  timeline: ['console', 'web-page', 'runtime'],
+  timeline: ['web-page', 'runtime'],
   console: ['web-page', 'runtime'],
   'web-page': [],
   runtime: [],

@@ -1044,9 +1044,6 @@ importers:
 
   packages/timeline:
     dependencies:
-      '@commitlog/console':
-        specifier: workspace:^
-        version: link:../console
       '@commitlog/web-page':
         specifier: workspace:^
         version: link:../web-page

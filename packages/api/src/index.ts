@@ -113,22 +113,6 @@ export {
   partitionOf,
   partitionsMax,
 } from './partitioning.js';
-export {
-  /** @deprecated Import it from `@commitlog/api/peer`. */
-  checkHandshake,
-  /** @deprecated Import it from `@commitlog/api/peer`. */
-  type HandshakeSides,
-  /** @deprecated Import it from `@commitlog/api/peer`. */
-  membershipV1,
-  /** @deprecated Import it from `@commitlog/api/peer`. */
-  peerProtocol,
-  /** @deprecated Import it from `@commitlog/api/peer`. */
-  peerV1,
-  /** @deprecated Import it from `@commitlog/api/peer`. */
-  protocolNumbers,
-  /** @deprecated Import it from `@commitlog/api/peer`. */
-  raftV1,
-} from './peer.js';
 /** @internal */
 export { upgradeAdvice } from './protocol-numbers.js';
 export { isRehearsalId, rehearsalId } from './rehearsal.js';

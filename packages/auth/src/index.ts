@@ -15,9 +15,5 @@ export {
   saveIssued,
 } from './pki/authority.js';
 export type { WebCrypto } from './pki/keys.js';
-export type {
-  CertificateIdentity,
-  /** @deprecated use `CertificateIdentity` */
-  CertificateIdentity as Identity,
-} from './pki/profile.js';
+export type { CertificateIdentity } from './pki/profile.js';
 export * from './server.js';

@@ -7,11 +7,7 @@
 export { batchWithin, type RecordPlace, stretchOf, stubOf } from './compacted.js';
 export { plainOf } from './compression.js';
 export { defaultTimeOf, isSelfChosen, selfChosenIdMin } from './default-time.js';
-export {
-  finishBatch,
-  /** @deprecated Use `finishBatch`. */
-  finishBatch as sealBatch,
-} from './finish.js';
+export { finishBatch } from './finish.js';
 export { decompressBlockAt, lz4RatioMax } from './lz4.js';
 export { RecordView } from './read.js';
 export { nullHeader } from './record.js';

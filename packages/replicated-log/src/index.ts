@@ -76,11 +76,7 @@ export { encodeRequest, type LogRequest, type RequestChange, type RequestProduce
 export { producersMaxDefault } from './producers/producer-table.js';
 export { batchesMax as producerBatchesMax } from './producers/producer-window.js';
 export { randomProducerId } from './producers/self-registration.js';
-export type {
-  /** @deprecated use `DataSlice` */
-  DataSlice as Batches,
-  DataSlice,
-} from './read/data-slices.js';
+export type { DataSlice } from './read/data-slices.js';
 /** @internal */
 export { findLastRecords } from './read/last-records.js';
 export { lineageOf, parseLineage } from './read/lineage.js';

@@ -3,7 +3,6 @@
  *
  * @packageDocumentation
  */
-export * from './deprecated.js';
 export { connectSources, type LivePageAddress } from './page/connect-sources.js';
 export { type LivePageInit, livePage, type TimelinePageInit, timelinePage } from './page/page.js';
 export type { TraceEvent } from './trace/event.js';

@@ -378,7 +378,6 @@ function apply(raft: Raft, input: Input): void {
       if (raft.isLeader) tellCommit(raft);
       return;
     case 'read-index':
-    case 'read':
       read(raft, input.token);
       return;
   }

@@ -210,9 +210,7 @@ export type Input =
    */
   | { readonly kind: 'read-index'; readonly token: number }
   /** Pass this about a millisecond after a step that leaves `RaftCore.isCommitUntold`. */
-  | { readonly kind: 'tell-commit' }
-  /** @deprecated use `read-index` */
-  | { readonly kind: 'read'; readonly token: number };
+  | { readonly kind: 'tell-commit' };
 
 /** Content of a storage when a core starts. */
 export interface StoredState {

@@ -58,7 +58,6 @@ function isWork(raft: Raft, input: Input): boolean {
       return input.member === raft.leader;
     case 'wake':
     case 'read-index':
-    case 'read':
     case 'unreadable':
     case 'storage-full':
     case 'write-failed':

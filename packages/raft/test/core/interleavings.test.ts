@@ -137,14 +137,6 @@ test('a learner that caught up once and then stopped does not become a voter', (
   expect(effects).toContainEqual(expect.objectContaining({ kind: 'refused', reason: 'not-caught-up' }));
 });
 
-test('asks for a read index by its old name, too', () => {
-  const lab = new Lab({ settings }).becomeLeader([2]);
-  lab.step({ kind: 'read', token: 7 });
-  lab.receive('append-accepted', 2, { match: 1 });
-  lab.pass(10_000);
-  expect(lab.effects).toContainEqual(expect.objectContaining({ kind: 'read-refused', token: 7 }));
-});
-
 test("a leader's reads time out when heartbeats are not answered", () => {
   const lab = new Lab({ settings: { ...settings, readTimeoutMs: 300 } }).becomeLeader([2]);
   lab.receive('append-accepted', 2, { match: 1 });
