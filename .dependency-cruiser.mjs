@@ -91,7 +91,7 @@ const besideForHostile = /** @type {Record<string, string[]>} */ ({ auth: ['api'
 
 /** Additional packages that the tests, simulations, benchmarks and examples may import. */
 const besideForTests = /** @type {Record<string, string[]>} */ ({
-  client: ['agent', 'kv'],
+  client: ['agent', 'groups', 'kv'],
   groups: ['raft'],
   http: ['web-page'],
   raft: ['timeline'],

@@ -319,6 +319,9 @@ importers:
       '@commitlog/agent':
         specifier: workspace:^
         version: link:../agent
+      '@commitlog/groups':
+        specifier: workspace:^
+        version: link:../../packages/groups
       '@commitlog/kv':
         specifier: workspace:^
         version: link:../../packages/kv

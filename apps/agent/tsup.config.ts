@@ -5,7 +5,6 @@ export default defineConfig({
     index: 'src/index.ts',
     main: 'src/main.ts',
     program: 'src/node/program.ts',
-    components: 'src/components.ts',
   },
   format: 'esm',
   target: 'node26',

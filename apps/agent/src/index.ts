@@ -1,5 +1,5 @@
 /**
- * One node of Commitlog, for programs and tests. Its parts are in `@commitlog/agent/components`.
+ * One node of Commitlog, for programs and tests.
  *
  * @packageDocumentation
  */
@@ -27,35 +27,8 @@ export {
   savedRanges,
 } from '@commitlog/replicated-log';
 export type { Logger } from '@commitlog/runtime';
-export { Agent } from './agent.js';
-export {
-  /** @deprecated Import it from `@commitlog/agent/components`. */
-  type AgentComponents,
-  /** @deprecated Import it from `@commitlog/agent/components`. */
-  type ClusterNode,
-  /** @deprecated Import it from `@commitlog/agent/components`. */
-  type ClusterServer,
-  /** @deprecated Import it from `@commitlog/agent/components`. */
-  type EndpointAnswer,
-  /** @deprecated Import it from `@commitlog/agent/components`. */
-  type EndpointRequest,
-  /** @deprecated Import it from `@commitlog/agent/components`. */
-  GossipExchanges,
-  /** @deprecated Import it from `@commitlog/agent/components`. */
-  type GossipExchangesComponents,
-  /** @deprecated Import it from `@commitlog/agent/components`. */
-  GrpcTransport,
-  /** @deprecated Import it from `@commitlog/agent/components`. */
-  type GrpcTransportComponents,
-  /** @deprecated Import it from `@commitlog/agent/components`. */
-  type GrpcTransportInit,
-  /** @deprecated Import it from `@commitlog/agent/components`. */
-  type HttpListener,
-  /** @deprecated Import it from `@commitlog/agent/components`. */
-  LogService,
-  /** @deprecated Import it from `@commitlog/agent/components`. */
-  type LogServiceComponents,
-} from './components.js';
+export { Agent, type AgentComponents, type HttpListener } from './agent.js';
+export type { ClusterNode } from './assembly/cluster-node.js';
 export {
   ConfigurationError,
   type ConfigurationProblem,
@@ -68,6 +41,7 @@ export { type CommandSurroundings, readConfiguration } from './configuration/rea
 export type { Configuration, Setting, SettingPath } from './configuration/settings.js';
 export { type AgentSettings, type CreateAgentOptions, createAgent } from './node/create-agent.js';
 export { createTestCluster, type TestCluster, type TestClusterInit } from './node/test-cluster.js';
+export type { EndpointAnswer, EndpointRequest } from './observability/endpoints.js';
 export type { CopyChoice, ReplicaCopy } from './offline/copy-choice.js';
 export {
   type LogToRestore,

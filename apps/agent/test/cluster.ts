@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ApiServer, ChannelCredentials, ServerCredentials } from '@commitlog/api';
 import { raftV1 } from '@commitlog/api/peer';
+import { GrpcTransport } from '@commitlog/cluster';
 import { handshakeOf } from '@commitlog/cluster/test/peers/nodes.js';
 import { memberId, nodeOf, RaftHost } from '@commitlog/raft';
 import { ReplicatedLog } from '@commitlog/replicated-log';
 import { nodeClock as clock, nodeFiles as files, nodeRandom as random } from '@commitlog/runtime/node';
 import { vi } from 'vitest';
-import { GrpcTransport } from '../src/components.js';
 
 /** Timeout for conditions on real sockets and disks. */
 export const patience = { timeout: 120_000 };

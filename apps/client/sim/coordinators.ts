@@ -1,5 +1,5 @@
-import { DeadLetters, GroupCoordinator } from '@commitlog/agent/components';
 import { ApiError, type groupsV1, type Principal } from '@commitlog/api';
+import { DeadLetters, GroupCoordinator } from '@commitlog/groups';
 import { KvError } from '@commitlog/kv';
 import type { Sometimes } from '@commitlog/simulation';
 import { describe, type World } from '@commitlog/simulation/cluster';

@@ -6,7 +6,7 @@ import {
   latestOf,
   parseGroupKey,
   type StoredCursor,
-} from '@commitlog/agent/components';
+} from '@commitlog/groups/internal';
 import type { Change } from '@commitlog/kv';
 
 /** The cursors of a group, as a coordinator would read them from the store now. */

@@ -1,5 +1,5 @@
-import type { DeadLettersComponents } from '@commitlog/agent/components';
 import { ApiError } from '@commitlog/api';
+import type { DeadLettersComponents } from '@commitlog/groups';
 import { producerIdOf, records } from '@commitlog/record';
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';

@@ -1,4 +1,4 @@
-import type { StoredCursor } from '@commitlog/agent/components';
+import type { StoredCursor } from '@commitlog/groups/internal';
 import { earlierLetterHeader, type RecordView } from '@commitlog/record';
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';

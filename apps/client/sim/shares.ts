@@ -1,5 +1,5 @@
-import type { StoredCursor } from '@commitlog/agent/components';
 import { allSlots, hasSlot } from '@commitlog/api/client';
+import type { StoredCursor } from '@commitlog/groups/internal';
 
 export type Share = NonNullable<StoredCursor['shares']>[number];
 

@@ -1,12 +1,7 @@
-import type { LeaderHint, logV1 } from '@commitlog/api';
+import type { logV1 } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
 import type { Call, LogLocation } from '@commitlog/broker';
 import { traitsOf } from '@commitlog/broker/internal';
-
-/** A server of the cluster, as `GetServers` returns it. */
-export interface ClusterServer extends LeaderHint {
-  readonly isLeader: boolean;
-}
 
 /** Where the clients of one listener reach a node, as `host:port`. */
 export type AddressOf = (node: string) => string | undefined;

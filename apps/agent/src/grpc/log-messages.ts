@@ -8,8 +8,15 @@ import {
   toStatus,
 } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
-import { type Appended, type AppendOptions, type ReadOptions, type Slice, withAddress } from '@commitlog/broker';
-import type { RecordSession, Throttle } from '@commitlog/broker/internal';
+import {
+  type Appended,
+  type AppendOptions,
+  type ReadOptions,
+  type Session,
+  type Slice,
+  withAddress,
+} from '@commitlog/broker';
+import type { Throttle } from '@commitlog/broker/internal';
 import { batchBytesMaxDefault } from '@commitlog/record';
 import { producerBatchesMax } from '@commitlog/replicated-log';
 import { bufferOf } from '@commitlog/runtime';
@@ -23,7 +30,7 @@ const responseMs = 25;
 
 /** Returns the error of a refused batch as its response, so that the stream continues. */
 export async function answerAppend(
-  session: RecordSession,
+  session: Session,
   request: logV1.AppendRequest,
   { signal }: CallContext,
   addressOf: AddressOf,
@@ -43,19 +50,19 @@ export async function answerAppend(
  * Returns a function that holds back the result of an append while its client is over its quota.
  * The batch is already stored, so the wait takes none of the memory for appends.
  */
-export function paced(throttle: Throttle | undefined, bytes: number): <T>(result: T) => T | Promise<T> {
-  return (result) => throttle?.pass(bytes)?.then(() => result) ?? result;
+export function paced(throttle: Throttle, bytes: number): <T>(result: T) => T | Promise<T> {
+  return (result) => throttle.pass(bytes)?.then(() => result) ?? result;
 }
 
 /** As {@link paced}. A refused batch does not count, because the client sends it again. */
 export function pacedAnswer(
-  throttle: Throttle | undefined,
+  throttle: Throttle,
   bytes: number,
 ): (response: logV1.AppendResponse) => logV1.AppendResponse | Promise<logV1.AppendResponse> {
   return (response) => (response.result?.$case === 'appended' ? paced(throttle, bytes)(response) : response);
 }
 
-export function appendOptionsOf({
+function appendOptionsOf({
   group,
   expectedOffset: offset,
   registersProducer,
@@ -67,12 +74,12 @@ export function appendOptionsOf({
   return { group, expectedOffset, registersProducer, isTransactional, needsPrevious, allowsMovedKeys };
 }
 
-export function appendedOf({ baseOffset, term, appendTime, isDuplicate }: Appended): logV1.Appended {
+function appendedOf({ baseOffset, term, appendTime, isDuplicate }: Appended): logV1.Appended {
   return { baseOffset: BigInt(baseOffset), term: BigInt(term), appendTimeMs: BigInt(appendTime), isDuplicate };
 }
 
 export async function answerOpenProducer(
-  session: RecordSession,
+  session: Session,
   { log, name, group, groupEpoch: epoch, attempt, isTemporary }: logV1.OpenProducerRequest,
   addressOf: AddressOf,
 ): Promise<logV1.OpenProducerResponse> {
@@ -104,10 +111,10 @@ export function readOptionsOf(
   request: logV1.ReadRequest,
   { timesForwarded }: CallContext,
   features: Features,
-  throttle?: Throttle,
+  throttle: Throttle,
 ): ReadOptions {
   const { follow, consistency, responseBytesMax, acceptsLz4, forkSource = false, stallTimeoutMs } = request;
-  const portionBytes = throttle?.portionOf(responseMs) ?? batchBytesMaxDefault;
+  const portionBytes = throttle.portionOf(responseMs);
   return {
     from: fromOf(request),
     follow,

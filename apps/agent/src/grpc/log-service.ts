@@ -8,19 +8,16 @@ import {
   requireInteger,
   requireOffset,
 } from '@commitlog/api';
-import { type Slice, withAddress } from '@commitlog/broker';
-import { batchOf, type RecordSession, type Throttle, type Traffic } from '@commitlog/broker/internal';
+import { type Session, type Slice, withAddress } from '@commitlog/broker';
+import { batchOf, type Throttle, type Traffic } from '@commitlog/broker/internal';
 import { isBlank, nextOffsetOf, type RecordView, recordsFrom } from '@commitlog/record';
-import { bufferOf, type Clock } from '@commitlog/runtime';
+import type { Clock } from '@commitlog/runtime';
 import type { AppendObserver } from '../observability/request-metrics.js';
-import { checkedElsewhere } from '../security/grants.js';
 import { acceptedSlices } from './blanks.js';
 import { callOf, type Listener } from './listener.js';
 import {
   answerAppend,
   answerOpenProducer,
-  appendedOf,
-  appendOptionsOf,
   paced,
   pacedAnswer,
   pauseResponseOf,
@@ -31,9 +28,8 @@ import { pipeline } from './pipeline.js';
 import { answerProduceStream } from './produce-stream.js';
 
 export interface LogHandlersComponents extends Pick<Listener, 'addressOf' | 'features'> {
-  readonly sessionOf: (context: CallContext) => RecordSession;
-  /** Default: no quotas. @internal */
-  readonly throttleOf?: (traffic: Traffic, context: CallContext) => Throttle;
+  readonly sessionOf: (context: CallContext) => Session;
+  readonly throttleOf: (traffic: Traffic, context: CallContext) => Throttle;
   /** The servers of a log or of the cluster, after waiting for a leader of `termMin` or later. */
   readonly serversOf: (
     context: CallContext,
@@ -44,8 +40,7 @@ export interface LogHandlersComponents extends Pick<Listener, 'addressOf' | 'fea
   readonly observeAppend: AppendObserver;
   /** Whether `Consume` and `ConsumeStream` answer as the older commit log service did. */
   readonly legacyClients: boolean;
-  /** Without it, a failed `ProduceStream` waits for the outcomes of all its later records. */
-  readonly clock: Clock | undefined;
+  readonly clock: Clock;
 }
 
 /** Maximum number of unanswered appends on one stream. */
@@ -70,7 +65,7 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
     try {
       const value = requireValue(request);
       const offset = await sessionOf(context).appendValue({ log: request.log }, value);
-      await throttleOf?.('grpcAppend', context).pass(value.length);
+      await throttleOf('grpcAppend', context).pass(value.length);
       return { offset: BigInt(offset) };
     } catch (error) {
       throw withAddress(error, addressOf);
@@ -84,7 +79,7 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
   ): Promise<void> {
     const { sessionOf, throttleOf, addressOf, clock } = this.#with;
     const session = sessionOf(context);
-    const throttle = throttleOf?.('grpcAppend', context);
+    const throttle = throttleOf('grpcAppend', context);
     /** The error of a record that has not reached the session, which cannot know of it. */
     let invalid: { readonly error: unknown } | undefined;
     const produce = async (request: logV1.ProduceRequest): Promise<number> => {
@@ -99,7 +94,7 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
       const appended = session.append({ log: request.log }, batch, { needsPrevious: true });
       return (await appended.then(paced(throttle, batch.length))).baseOffset;
     };
-    const ready = (): Promise<void> | undefined => throttle?.ready() ?? session.readyForAppends();
+    const ready = (): Promise<void> | undefined => throttle.ready() ?? session.readyForAppends();
     try {
       await answerProduceStream(requests, produce, responses, inFlightMax, clock, ready);
     } catch (error) {
@@ -117,7 +112,7 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
       for await (last of session.read(call, { from: { offset }, maxBytes: 1, ...byOffset })) {
         if (last.bytes.length > 0 && isBlank(last.bytes)) throw recordAborted(offset, nextOffsetOf(last.bytes));
         for (const record of recordsFrom(last.bytes, offset)) {
-          await this.#with.throttleOf?.('grpcRead', context).pass(record.value.length);
+          await this.#with.throttleOf('grpcRead', context).pass(record.value.length);
           return this.#responseOf(record);
         }
       }
@@ -136,7 +131,7 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
     const session = this.#with.sessionOf(context);
     const [call, offset] = [callOf(request.log), requireOffset(request.offset)];
     const from = { offset };
-    const throttle = this.#with.throttleOf?.('grpcRead', context);
+    const throttle = this.#with.throttleOf('grpcRead', context);
     try {
       // The older service lets a stream that starts beyond the end wait for its offset.
       if (this.#with.legacyClients) {
@@ -145,7 +140,7 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
         }
       }
       for await (const { bytes } of session.read(call, { from, follow: true, ...byOffset })) {
-        if (bytes.length > 0) await throttle?.pass(bytes.length);
+        if (bytes.length > 0) await throttle.pass(bytes.length);
         for (const record of recordsFrom(bytes, offset)) await responses.write(this.#responseOf(record));
       }
     } catch (error) {
@@ -168,7 +163,7 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
   ): Promise<void> {
     const { sessionOf, throttleOf, addressOf } = this.#with;
     const session = sessionOf(context);
-    const throttle = throttleOf?.('grpcAppend', context);
+    const throttle = throttleOf('grpcAppend', context);
     const appendNow = async (request: logV1.AppendRequest): Promise<logV1.AppendResponse> => {
       const ended = this.#with.observeAppend(context);
       const response = await answerAppend(session, request, context, addressOf);
@@ -177,64 +172,31 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
     };
     const append = (request: logV1.AppendRequest): Promise<logV1.AppendResponse> =>
       appendNow(request).then(pacedAnswer(throttle, request.batch.length));
-    const ready = (): Promise<void> | undefined => throttle?.ready() ?? session.readyForAppends();
+    const ready = (): Promise<void> | undefined => throttle.ready() ?? session.readyForAppends();
     const answer = (response: logV1.AppendResponse): Promise<void> => responses.write(response);
     await pipeline(requests, append, answer, inFlightMax, ready).finally(() => session.close());
   }
 
-  /**
-   * @param options `isRepeated`: the client repeats a failed read on a node that stores the log.
-   *   Then the read of an empty log ends if other nodes get the first record. Default: false
-   */
   async read(
     request: logV1.ReadRequest,
     context: CallContext,
     responses: Pick<Outgoing<logV1.ReadResponse>, 'write'>,
-    { isRepeated = false }: { readonly isRepeated?: boolean } = {},
   ): Promise<void> {
     const { sessionOf, throttleOf, features } = this.#with;
-    const throttle = throttleOf?.(request.acceptsPauses ? 'announcedRead' : 'grpcRead', context);
+    const throttle = throttleOf(request.acceptsPauses ? 'announcedRead' : 'grpcRead', context);
     const announce = async (pauseMs: number): Promise<void> => {
       if (request.acceptsPauses) await responses.write(pauseResponseOf(pauseMs));
     };
-    const failover = isRepeated ? 'client' : 'none';
-    const options = { ...readOptionsOf(request, context, features, throttle), failover } as const;
+    const options = readOptionsOf(request, context, features, throttle);
     const slices = sessionOf(context).read(callOf(request.log, request.logId), options);
     for await (const slice of acceptedSlices(request, slices)) {
-      if (slice.bytes.length > 0) await throttle?.passRead(slice.bytes.length, context.signal, announce);
+      if (slice.bytes.length > 0) await throttle.passRead(slice.bytes.length, context.signal, announce);
       await responses.write(readResponseOf(slice));
     }
   }
 
   openProducer(request: logV1.OpenProducerRequest, context: CallContext): Promise<logV1.OpenProducerResponse> {
     return answerOpenProducer(this.#with.sessionOf(context), request, this.#with.addressOf);
-  }
-
-  /** The appends of one stream. Call `end` when all are answered. */
-  openAppends(context: CallContext): {
-    readonly append: (request: logV1.AppendRequest) => Promise<logV1.AppendResponse>;
-    readonly end: () => void;
-  } {
-    const { sessionOf, addressOf } = this.#with;
-    const session = sessionOf(context);
-    return { append: (request) => answerAppend(session, request, context, addressOf), end: () => session.close() };
-  }
-
-  /**
-   * Appends one batch for a program that embeds the node, and has checked the permission.
-   *
-   * @throws ApiError if it is refused
-   */
-  async appendBatch(request: logV1.AppendRequest, context: CallContext): Promise<logV1.Appended> {
-    const session = this.#with.sessionOf(checkedElsewhere(context, request.log));
-    try {
-      const { log, logId, batch } = request;
-      return appendedOf(await session.append({ log, logId }, bufferOf(batch), appendOptionsOf(request)));
-    } catch (error) {
-      throw withAddress(error, this.#with.addressOf);
-    } finally {
-      session.close();
-    }
   }
 
   /** Gives an error the older service's status, where its clients are served. */

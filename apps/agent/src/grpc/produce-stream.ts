@@ -18,7 +18,7 @@ export async function answerProduceStream(
   produce: (request: logV1.ProduceRequest) => Promise<number>,
   responses: Outgoing<logV1.ProduceResponse>,
   inFlightMax: number,
-  clock: Clock | undefined,
+  clock: Clock,
   ready?: () => Promise<void> | undefined,
 ): Promise<void> {
   const unanswered: Promise<number>[] = [];
@@ -41,11 +41,11 @@ export async function answerProduceStream(
   }
 }
 
-function areRefused(appends: readonly Promise<number>[], clock: Clock | undefined): Promise<boolean> {
+function areRefused(appends: readonly Promise<number>[], clock: Clock): Promise<boolean> {
   return new Promise((resolve) => {
-    const timer = clock?.after(outcomesMsMax, () => resolve(false));
+    const timer = clock.after(outcomesMsMax, () => resolve(false));
     void Promise.allSettled(appends).then((outcomes) => {
-      timer?.cancel();
+      timer.cancel();
       resolve(outcomes.every(isRefused));
     });
   });

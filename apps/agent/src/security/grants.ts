@@ -53,7 +53,7 @@ export function connectedCaller(
   };
 }
 
-/** For a log whose permission another node has checked, or the program that embeds this one. */
+/** For a log whose permission another node has checked. */
 export function checkedElsewhere(caller: CallContext, log: string): CallContext {
   const mayUse: Caller['mayUse'] = (name, actions, isRequired, kind) =>
     (kind !== 'group' && name === (log || defaultLog)) || caller.mayUse(name, actions, isRequired, kind);

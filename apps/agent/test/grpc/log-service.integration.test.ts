@@ -1,15 +1,6 @@
-import {
-  ApiChannel,
-  ApiServer,
-  ChannelCredentials,
-  fromStatus,
-  logV1,
-  ServerCredentials,
-  type ServiceClient,
-} from '@commitlog/api';
+import { ApiChannel, ChannelCredentials, fromStatus, logV1, type ServiceClient } from '@commitlog/api';
 import { encodeBatch, records } from '@commitlog/record';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { LogService } from '../../src/components.js';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Agent, createTestCluster, type TestCluster } from '../../src/index.js';
 
 type LogClient = ServiceClient<typeof logV1.LogDefinition>;
@@ -24,19 +15,6 @@ function clientOf({ address }: Pick<Agent, 'address'>): LogClient {
   const channel = new ApiChannel(init, { credentials: ChannelCredentials.createInsecure() });
   channels.push(channel);
   return channel.client(logV1.LogDefinition);
-}
-
-/** Serves an agent's replica of `default` as a program does that opens its logs itself. */
-async function embeddedClientOf({ node }: Agent): Promise<LogClient> {
-  const server = new ApiServer(
-    { address: '127.0.0.1:0' },
-    { credentials: ServerCredentials.createInsecure(), security: 'insecure', onDefect: console.error },
-  );
-  const logOf = (name: string) => (name === 'default' ? node.log : undefined);
-  server.serve(logV1.LogDefinition, new LogService({ logOf, servers: () => node.view.servers() }));
-  await server.start();
-  onTestFinished(() => server.stop(0));
-  return clientOf({ address: `127.0.0.1:${server.port}` });
 }
 
 const start = { $case: 'offset', value: 0n } as const;
@@ -106,22 +84,6 @@ describe('the public service of three nodes', () => {
     const [offset] = await produced(followers[0]!, 'passed on');
     const { record } = await leader.consume({ offset: BigInt(offset!), log: '' });
     expect(record).toMatchObject({ value: Buffer.from('passed on') });
-  });
-
-  it("`LogService` serves a replica in a program's own server, and passes nothing on", async () => {
-    const leading = await cluster.leader();
-    const own = await embeddedClientOf(leading);
-    const other = await embeddedClientOf([...cluster.agents.values()].find((agent) => agent !== leading)!);
-    const offset = BigInt((await produced(own, 'tea'))[0]!);
-    expect((await other.consume({ offset, log: '' })).record).toMatchObject({ value: Buffer.from('tea') });
-    await expect(other.consume({ offset: offset + 1n, log: '' })).rejects.toMatchObject({
-      code: 'OFFSET_OUT_OF_RANGE',
-    });
-    await expect(own.consume({ offset, log: 'other' })).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
-    const { servers } = await other.getServers({});
-    const { id } = servers.find(({ isLeader }) => isLeader)!;
-    const refusal = { code: 'NOT_LEADER', leader: { id, address: leading.address } };
-    await expect(produced(other, 'x')).rejects.toMatchObject(refusal);
   });
 
   it('responses to a stream of records are in order', async () => {

@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import {
   ApiChannel,
@@ -166,11 +167,15 @@ describe('three agents in one process', () => {
     const transfer = member.transfer.bind(member);
     const { signal } = new AbortController();
     const context = { principal: { kind: 'client', subject: 'me' }, mayUse: () => true, signal } as never;
-    const { append } = before.node.logService.openAppends(context);
+    const append = (batch: Buffer): Promise<logV1.AppendResponse> =>
+      new Promise((resolve, reject) => {
+        const responses = { write: async (response: logV1.AppendResponse) => resolve(response) };
+        before.node.logService.append(Readable.from([{ log: '', batch }]), context, responses as never).catch(reject);
+      });
     const refuse = async (): Promise<ApiError> => {
       const beganMs = nodeClock.monotonicMs();
       const batch = encodeBatch([{ value: Buffer.from('late') }], { producerId: 1, producerEpoch: 1, baseSequence: 0 });
-      const { result } = await append({ log: '', batch });
+      const { result } = await append(batch);
       const error = fromStatus(result!.value as never);
       // On a busy machine, the transfer may take longer than a batch waits, or fail at first.
       const isSlow = nodeClock.monotonicMs() - beganMs >= 1000 || error.code === 'UNKNOWN_PRODUCER';

@@ -1,4 +1,4 @@
-import type { GroupCoordinator } from '@commitlog/agent/components';
+import type { GroupCoordinator } from '@commitlog/groups';
 import { SimulatedProcess } from '../process.js';
 import { type ConsumerComponents, commitLate, type Member, requestTimeoutMs } from './consumer.js';
 import { type Claim, logsOf, partitionsOf, rebalanceTimeoutMs, sessionTimeoutMs, topic } from './plan.js';

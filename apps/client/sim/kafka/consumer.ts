@@ -1,4 +1,4 @@
-import type { GroupCoordinator } from '@commitlog/agent/components';
+import type { GroupCoordinator } from '@commitlog/groups';
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import { SimulatedProcess } from '../process.js';

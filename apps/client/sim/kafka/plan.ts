@@ -1,4 +1,4 @@
-import type { GroupCoordinator } from '@commitlog/agent/components';
+import type { GroupCoordinator } from '@commitlog/groups';
 import { SeededRandom } from '@commitlog/simulation';
 import type { StoreViewPlan } from '../store-model.js';
 

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { groupKeys } from '@commitlog/agent/components';
+import { groupKeys } from '@commitlog/groups/internal';
 import { Sometimes } from '@commitlog/simulation';
 import { type RunComponents, runWorld, World } from '@commitlog/simulation/cluster';
 import type { RunResult } from '../run.js';

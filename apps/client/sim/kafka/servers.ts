@@ -1,4 +1,4 @@
-import { GroupCoordinator, type GroupCoordinatorComponents } from '@commitlog/agent/components';
+import { GroupCoordinator, type GroupCoordinatorComponents } from '@commitlog/groups';
 import { KvError } from '@commitlog/kv';
 import type { Sometimes } from '@commitlog/simulation';
 import { describe, type World } from '@commitlog/simulation/cluster';

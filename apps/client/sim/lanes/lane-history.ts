@@ -1,4 +1,3 @@
-import type { StoredCursor } from '@commitlog/agent/components';
 import type { groupsV1 } from '@commitlog/api/client';
 import {
   allSlots,
@@ -12,6 +11,7 @@ import {
   slotOf,
   slotsIn,
 } from '@commitlog/api/client';
+import type { StoredCursor } from '@commitlog/groups/internal';
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import type { LetterHistory } from '../letter-history.js';

@@ -1,4 +1,4 @@
-import type { GroupCoordinator, GroupCoordinatorComponents } from '@commitlog/agent/components';
+import type { GroupCoordinator, GroupCoordinatorComponents } from '@commitlog/groups';
 
 type Calls = GroupCoordinator['transactions'];
 export type Support = NonNullable<GroupCoordinatorComponents['transactions']>;

@@ -1,4 +1,4 @@
-import type { GroupCoordinator } from '@commitlog/agent/components';
+import type { GroupCoordinator } from '@commitlog/groups';
 import { sleep } from '@commitlog/runtime';
 import { SimulatedProcess } from '../../process.js';
 import type { Outcome, Servers } from '../servers.js';
