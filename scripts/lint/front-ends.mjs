@@ -10,7 +10,6 @@ const messages = new Map([
   ['ownerOf', noCatalog],
   ['authorizer', noPolicy],
   ['grantsOf', noPolicy],
-  ['isAuthorized', noPolicy],
   ['isSourceDenied', noPolicy],
   ['mayUse', noPolicy],
 ]);

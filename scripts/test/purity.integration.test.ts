@@ -205,7 +205,6 @@ it('keeps each front end from the catalog and the policy', () => {
     `node.logs.catalog.find('orders');`,
     `caller.mayUse('orders');`,
     `broker.session({ ...caller, mayUse: () => true });`,
-    `broker.session(caller, { isAuthorized: true });`,
     `const { authorizer } = security;`,
   ];
   const plant = (folder: string): string[] =>

@@ -4,7 +4,6 @@ import type { Logger, Random } from '@commitlog/runtime';
 import { AppendScheduler } from './append/scheduler.js';
 import type { MarkedLog, WaitObserver } from './calls/append-types.js';
 import type { Call, Caller } from './calls/call.js';
-import type { SessionOptions } from './calls/permissions.js';
 import type { CheckedKeys } from './calls/read-types.js';
 import { Rates, type RatesComponents } from './quotas/rates.js';
 import { Throttle, type Traffic } from './quotas/throttle.js';
@@ -77,8 +76,8 @@ export class Broker {
   }
 
   /** Opens a session for a connection, a stream or a single request. That needs no I/O. */
-  session(caller: Caller, options?: SessionOptions): Session {
-    return new Session(caller, options, this.#parts);
+  session(caller: Caller): Session {
+    return new Session(caller, this.#parts);
   }
 
   /**

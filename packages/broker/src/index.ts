@@ -28,7 +28,7 @@ export type {
 } from './calls/append-types.js';
 export type { Call, Caller } from './calls/call.js';
 export type { FeedOptions, FeedPage, FeedRecord } from './calls/feed-types.js';
-export type { Action, GroupNeed, LogName, Permissions, SessionOptions } from './calls/permissions.js';
+export type { Action, GroupNeed, LogName, Permissions } from './calls/permissions.js';
 export type {
   Compacting,
   FoundKey,

@@ -3,14 +3,7 @@ import type { RequestResult } from '@commitlog/replicated-log';
 import type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerRequest } from './calls/append-types.js';
 import type { Call, Caller } from './calls/call.js';
 import type { FeedOptions, FeedPage } from './calls/feed-types.js';
-import {
-  type Action,
-  type LogName,
-  locatingActions,
-  namesIn,
-  Permissions,
-  type SessionOptions,
-} from './calls/permissions.js';
+import { type Action, type LogName, locatingActions, namesIn, Permissions } from './calls/permissions.js';
 import type {
   FoundKey,
   FoundStrayKeys,
@@ -61,9 +54,9 @@ export class Session {
   #openedAppends: SessionAppends | undefined;
 
   /** @internal */
-  constructor(caller: Caller, options: SessionOptions | undefined, components: SessionComponents) {
+  constructor(caller: Caller, components: SessionComponents) {
     this.#caller = caller;
-    this.permissions = new Permissions(caller, options, components.security);
+    this.permissions = new Permissions(caller, components.security);
     this.#with = components;
   }
 
@@ -189,7 +182,7 @@ export class Session {
    */
   read(call: Call, options: ReadOptions): AsyncIterable<Slice> {
     const log = this.permissions.require('consume', call.log);
-    return this.#with.reader.read({ ...call, log }, withoutAliases(options), this.#caller);
+    return this.#with.reader.read({ ...call, log }, options, this.#caller);
   }
 
   /**
@@ -262,15 +255,4 @@ export class Session {
     this.#openedAppends ??= new SessionAppends(this.#caller, this.permissions, this.#with);
     return this.#openedAppends;
   }
-}
-
-function withoutAliases(options: ReadOptions): ReadOptions {
-  // oxlint-disable-next-line typescript/no-deprecated -- released programs pass them
-  const { inherited, resumes, isRepeated, acceptsGaps = false } = options;
-  return {
-    ...options,
-    ...(inherited === false && { scope: 'stored', acceptsGaps }),
-    ...(isRepeated && { failover: 'client' }),
-    ...(resumes && { failover: 'node' }),
-  };
 }

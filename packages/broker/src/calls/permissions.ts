@@ -17,11 +17,6 @@ export interface LogName {
   readonly count?: number | undefined;
 }
 
-export interface SessionOptions {
-  /** @deprecated Skips most checks of logs. Let `mayUse` of the caller allow them instead. */
-  readonly isAuthorized?: boolean;
-}
-
 export const anyAction: readonly string[] = ['produce', 'consume', 'admin', 'describe'];
 /** Each of these lets a caller ask which nodes store and lead a log. */
 export const locatingActions: readonly string[] = ['produce', 'consume', 'describe'];
@@ -55,14 +50,11 @@ export function partitionPermissionsText(name: string): string {
  */
 export class Permissions {
   readonly #caller: Caller;
-  readonly #isAuthorized: boolean;
   readonly #security: Security;
 
   /** @internal */
-  constructor(caller: Caller, options?: SessionOptions, security: Security = 'insecure') {
+  constructor(caller: Caller, security: Security = 'insecure') {
     this.#caller = caller;
-    // oxlint-disable-next-line typescript/no-deprecated -- released programs pass it
-    this.#isAuthorized = options?.isAuthorized === true;
     this.#security = security;
   }
 
@@ -84,7 +76,7 @@ export class Permissions {
   /** Audits a denial. @returns the name of the log */
   require(action: Action, name: string): string {
     const log = requireLogName(name);
-    if (this.#isAuthorized || this.#caller.mayUse(log, [action], true)) return log;
+    if (this.#caller.mayUse(log, [action], true)) return log;
     throw this.denied(`not ${action} on log "${log}"`, { action, log });
   }
 
@@ -111,7 +103,7 @@ export class Permissions {
   /** For the description of a log. @returns its name */
   requireAny(name: string): string {
     const log = requireLogName(name);
-    if (this.#isAuthorized || this.may('any', log)) return log;
+    if (this.may('any', log)) return log;
     throw this.denied(`not use log "${log}"`, { log });
   }
 

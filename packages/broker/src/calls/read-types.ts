@@ -44,12 +44,6 @@ export interface ReadOptions {
    * log, so it also gets that error when other nodes get a log's first record. Default: `none`.
    */
   readonly failover?: 'none' | 'node' | 'client';
-  /** @deprecated For `false`, use `scope: 'stored'`. */
-  readonly inherited?: boolean;
-  /** @deprecated Use `failover: 'node'`. */
-  readonly resumes?: boolean;
-  /** @deprecated Use `failover: 'client'`. */
-  readonly isRepeated?: boolean;
 }
 
 /** Batches that follow each other. Without batches, it tells where the read is, or of a trim. */

@@ -1,7 +1,7 @@
 import { ApiError } from '@commitlog/api';
 import type { ServedLog } from '@commitlog/replicated-log';
 import { type Clock, repeat, type Timer } from '@commitlog/runtime';
-import { ReadScope, type ReadWatch } from '../calls/read-scope.js';
+import type { ReadWatch } from '../calls/read-scope.js';
 
 export type Replica = Pick<ServedLog['member'], 'appliedIndex' | 'isLeader' | 'status'>;
 
@@ -50,24 +50,6 @@ export class StallWatch {
         if (this.#reads.size === 0) this.#timer?.cancel();
       };
     };
-  }
-
-  /**
-   * Runs a read with a signal that is also aborted when the replica stalls.
-   *
-   * @deprecated Use `watch`.
-   */
-  async run(
-    replicaOf: () => Replica,
-    { timeoutMs, signal }: { readonly timeoutMs: number | undefined; readonly signal: AbortSignal },
-    read: (signal: AbortSignal) => Promise<void>,
-  ): Promise<void> {
-    const scope = new ReadScope(signal, this.watch(replicaOf, timeoutMs));
-    try {
-      await read(scope.signal);
-    } finally {
-      scope.close();
-    }
   }
 
   #checkAll(): void {

@@ -41,11 +41,10 @@ it('ends such a read if its log has become compacted since the lookup', async ()
   await expect(read(sessionUnder(protocolNumbers.laterCompaction, [0], {}))).rejects.toMatchObject(refusal);
 });
 
-it('gives gaps to a reader of the stored records, but not by the earlier name of that option', async () => {
+it('gives gaps to a reader of the stored records, unless it refuses them', async () => {
   const session = sessionUnder(protocolNumbers.compaction);
   await read(session, { scope: 'stored' });
-  // oxlint-disable-next-line typescript/no-deprecated -- released programs pass it
-  await expect(read(session, { inherited: false })).rejects.toMatchObject(refusal);
+  await expect(read(session, { scope: 'stored', acceptsGaps: false })).rejects.toMatchObject(refusal);
 });
 
 it('refuses to compact until all nodes know compaction', async () => {

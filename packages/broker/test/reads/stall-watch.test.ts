@@ -33,20 +33,6 @@ test.each([
   expect(await cancel()).toMatchObject({ code: 'UNAVAILABLE', message, metadata: { replica: 'stalled' } });
 });
 
-test('aborts the signal of a read that the deprecated `run` has started', async () => {
-  const clock = new SimulatedClock();
-  const replica = { appliedIndex: 5, isLeader: false, status: { leader: null } };
-  const options = { timeoutMs: 2000, signal: new AbortController().signal };
-  // oxlint-disable-next-line typescript/no-deprecated -- Released programs call it.
-  const read = new StallWatch({ clock }).run(
-    () => replica as never,
-    options,
-    (signal) => untilAborted(new Promise(() => {}), signal),
-  );
-  clock.advance(3000);
-  await expect(read).rejects.toMatchObject({ code: 'UNAVAILABLE' });
-});
-
 test('keeps a read of an idle log, also during short elections', async () => {
   const { clock, replica, cancel } = reading({});
   for (const leader of [null, 'n2@d', 'n2@d', 'n2@d', null, 'n3@d'] as const) {
