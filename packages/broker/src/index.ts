@@ -13,7 +13,7 @@ export type {
   LogStream,
   PartitionedLog,
 } from '@commitlog/catalog';
-export { NodeLogs, type StreamCatalog } from '@commitlog/catalog';
+export { NodeLogs } from '@commitlog/catalog';
 export type { Marker, OpenTransaction, Transaction } from '@commitlog/replicated-log';
 export { Broker, type BrokerComponents } from './broker.js';
 export type {

@@ -218,22 +218,6 @@ export class SystemCatalog implements Catalog {
     return this.#creation.open({ name, settings: {}, stream }, { ...options, isLikelyNew: true });
   }
 
-  /** @deprecated Use `partitioned.open`, with the hash `crc32`. */
-  async openPartitions(
-    name: string,
-    {
-      count,
-      settings,
-      ...options
-    }: Cancellation & {
-      readonly count: number;
-      readonly settings: Partial<LogSettings>;
-      readonly onCreate: () => void;
-    },
-  ): Promise<readonly CatalogLog[]> {
-    return (await this.partitioned.open(name, { count, settings, hash: 'crc32' }, options)).logs;
-  }
-
   openDeadLetters(sourceId: string): Promise<CatalogLog> {
     return this.#deadLetterLogs.open(sourceId);
   }

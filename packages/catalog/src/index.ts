@@ -31,5 +31,4 @@ export type {
   WantedRestore,
 } from './records/catalog-types.js';
 export { NodeLogs } from './replicas/node-logs.js';
-export type { StreamCatalog } from './replicas/stream-catalog.js';
 export type * from './signature-types.js';

@@ -154,8 +154,3 @@ it('accepts transactional batches on request, unless they lack a producer or are
   expect(refusalOf(() => fromKafkaBatch(anonymous, options))).toMatch('a producer id');
   expect(refusalOf(() => fromKafkaBatch(changed(fieldAt.attributes, '0030'), options))).toMatch('a control batch');
 });
-
-it('requires keys on request', () => {
-  // oxlint-disable-next-line typescript/no-deprecated -- released programs pass it
-  expect(refusalOf(() => fromKafkaBatch(javaBatch('none'), { requiresKeys: true }))).toMatch('none in record 2');
-});

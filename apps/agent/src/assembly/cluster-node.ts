@@ -204,12 +204,9 @@ export class ClusterNode implements ClientServices {
   }
 
   /** Takes part in the cluster. Call this when the services are served. */
-  start(addresses: NodeAddresses): Promise<void>;
-  /** @deprecated Pass one object. */
-  start(port: number, address: string): Promise<void>;
-  async start(given: NodeAddresses | number, address = ''): Promise<void> {
+  async start(addresses: NodeAddresses): Promise<void> {
     const { gossip, transport, host, connections, reconciler, log, system, clocks, upgrade } = this.#parts;
-    await gossip.start(typeof given === 'number' ? { port: given, address, externalAddress: undefined } : given);
+    await gossip.start(addresses);
     transport.contactFirst(otherNodesOf(log, system));
     this.#with.quarantine.watch();
     host.start();

@@ -39,7 +39,6 @@ import type { HostedLogInit } from './replica-opener.js';
 import { Replicas, type ReplicasComponents } from './replicas.js';
 import { SealDelivery, type SendSeal } from './seal-delivery.js';
 import { Sealer } from './sealer.js';
-import { type StreamCatalog, streamCatalogOf } from './stream-catalog.js';
 
 export interface NodeLogsInit extends HostedLogInit {
   /** How long a node must have been down before its replicas are replaced, in ms. */
@@ -83,9 +82,7 @@ const dayMs = 86_400_000;
 
 /** The logs of the cluster: the catalog, and the replicas on this node. */
 export class NodeLogs {
-  readonly catalog: Catalog & Pick<SystemCatalog, 'openPartitions'>;
-  /** @deprecated Use `catalog`. */
-  readonly streams: StreamCatalog;
+  readonly catalog: Catalog;
   readonly replicas: Replicas;
   readonly changes: LogChanges;
   /** Takes the seals that other nodes send. */
@@ -141,8 +138,6 @@ export class NodeLogs {
     );
     this.#catalog = this.#newCatalog();
     this.catalog = this.#catalog;
-    // oxlint-disable-next-line typescript/no-deprecated -- released programs read it
-    this.streams = streamCatalogOf(init.node, this.#catalog);
     this.#sweeper = new TaskSweeper({ partitioned: this.#catalog.partitioned, isLeader, clock, logger });
     this.changes = new LogChanges({ clock });
     this.#generationEnds = new GenerationEnds({

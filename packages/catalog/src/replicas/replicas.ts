@@ -11,17 +11,8 @@ import {
   Reserve,
   type ServedLog,
 } from '@commitlog/replicated-log';
-import { Pace, type Repetition, repeat, sleep, TaskLimit, untilAborted } from '@commitlog/runtime';
-import {
-  entryOf,
-  isForksOnly,
-  isPlaced,
-  keys,
-  logsPerTurn,
-  ownCopy,
-  prefixes,
-  readEntry,
-} from '../records/catalog-records.js';
+import { Pace, type Repetition, repeat, sleep, TaskLimit } from '@commitlog/runtime';
+import { entryOf, isForksOnly, isPlaced, keys, logsPerTurn, ownCopy, readEntry } from '../records/catalog-records.js';
 import type { Catalog, CatalogEntry, CatalogLog } from '../records/catalog-types.js';
 import { ReplicaRegister } from '../records/replica-register.js';
 import { AcceptedReplicas, type AcceptedReplicasComponents } from './accepted-replicas.js';
@@ -81,8 +72,6 @@ const creatingMax = 16;
  * work asks for the free space once a second.
  */
 const sharedReserve = { name: 'RESERVE-OTHERS', bytes: 2 * 1024 * 1024, answerMs: 250 };
-const confirmingMax = 64;
-const confirmAgainMs = 100;
 const watchAgainMs = 1000;
 const pruneEveryMs = 3_600_000;
 const closeForgottenEveryMs = 60_000;
@@ -319,42 +308,6 @@ export class Replicas {
     const groups = [...this.groups()].map(([, log]) => log);
     const { nodes, isFull, random } = this.#with;
     leaveToNodesWithSpace(groups, { nodes: nodes(), isFull, random });
-  }
-
-  /**
-   * Waits until the voting replicas on this node have all records that were committed before the
-   * call.
-   *
-   * @deprecated Use `node.hasCaughtUp`, or a linearizable read of one log.
-   * @throws the signal's reason, for example because a log has no quorum
-   */
-  async confirm(signal: AbortSignal): Promise<void> {
-    const { store, catalog, clock } = this.#with;
-    setMaxListeners(0, signal);
-    // After a linearizable read, this node's copy of the catalog is current.
-    await store.range({ prefix: prefixes.logs, limit: 1, signal });
-    const logs: CatalogLog[] = [];
-    for await (const { log, carrier, replicas } of catalog.entries()) {
-      const own = replicas.filter(({ node }) => node === this.#init.node);
-      if (carrier === undefined && own.some(({ state, isJoining }) => state === 'wanted' && !isJoining)) logs.push(log);
-    }
-    const confirm = async (log: CatalogLog): Promise<void> => {
-      for (;;) {
-        signal.throwIfAborted();
-        this.#closed.signal.throwIfAborted();
-        try {
-          return await untilAborted(
-            this.replicaOf(log).then((replica) => replica?.confirm()),
-            signal,
-          );
-        } catch {
-          // The replica cannot be opened yet, or the log has no leader.
-          await sleep(confirmAgainMs, clock, signal);
-        }
-      }
-    };
-    const limit = new TaskLimit(confirmingMax);
-    await Promise.all(logs.map((log) => limit.run(() => confirm(log))));
   }
 
   async close(): Promise<void> {

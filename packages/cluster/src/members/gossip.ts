@@ -122,12 +122,7 @@ export class Gossip {
     return this.#contacts?.savedAddressOf(name);
   }
 
-  start(addresses: NodeAddresses): Promise<void>;
-  /** @deprecated Pass one object. */
-  start(port: number, address: string): Promise<void>;
-  async start(given: NodeAddresses | number, dialled = ''): Promise<void> {
-    const { port, address, externalAddress } =
-      typeof given === 'number' ? { port: given, address: dialled, externalAddress: undefined } : given;
+  async start({ port, address, externalAddress }: NodeAddresses): Promise<void> {
     const { listen, advertise, join, 'gossip.profile': profile, 'data-dir': directory } = this.#settings;
     const place: GossipAddressInit = { listen, advertise, port };
     const { clusterId: cluster, nodeId: name } = this.#identity;

@@ -49,8 +49,6 @@ export interface GrpcTransportComponents {
   readonly isFramed?: () => boolean;
   /** Whether all nodes can read packed frames. Called for every packet. Default: false. */
   readonly allowsPackedFrames?: () => boolean;
-  /** @deprecated No effect: short frames are only read. Use `allowsPackedFrames`. */
-  readonly allowsShortFrames?: () => boolean;
   readonly check?: PeerCheck;
   readonly clock: Clock;
   /** Called when a stream to a peer cannot be opened, or fails. Raft continues without it. */

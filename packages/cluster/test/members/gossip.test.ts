@@ -16,7 +16,7 @@ const socket = { local: listen, send: () => {}, close: async () => {} };
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
 
 /** The gossip of a node that is alone, without a network. */
-async function created(components: Partial<GossipComponents>, settings: Partial<GossipSettings> = {}): Promise<Gossip> {
+async function started(components: Partial<GossipComponents>, settings: Partial<GossipSettings> = {}): Promise<Gossip> {
   const directory = await mkdtemp(join(tmpdir(), 'commitlog-gossip-'));
   onTestFinished(() => rm(directory, { recursive: true }));
   const configuration = {
@@ -32,7 +32,7 @@ async function created(components: Partial<GossipComponents>, settings: Partial<
     state: 'whole',
     protocol: 5,
   } as const;
-  return new Gossip(configuration, identity, {
+  const gossip = new Gossip(configuration, identity, {
     ...{ files: nodeFiles, random: nodeRandom, clock: nodeClock, keyring: undefined, onNews: () => {} },
     ...{ self: handshakeOf(identity), credentials: ChannelCredentials.createInsecure() },
     logger: silent,
@@ -40,18 +40,12 @@ async function created(components: Partial<GossipComponents>, settings: Partial<
     hosts: { resolve: async () => ['192.0.2.1'], own: () => [] },
     ...components,
   });
-}
-
-async function started(...args: Parameters<typeof created>): Promise<Gossip> {
-  const gossip = await created(...args);
   await gossip.start({ port: 7654, address: 'n1.example:7654', externalAddress: undefined });
   return gossip;
 }
 
-it('starts with a port and an address as two arguments', async () => {
-  const gossip = await created({});
-  // oxlint-disable-next-line typescript/no-deprecated -- Released programs call it.
-  await gossip.start(7654, 'n1.example:7654');
+it('has its address among its tags', async () => {
+  const gossip = await started({});
   expect(Object.values(gossip.member('n1')!.tags)).toContain('n1.example:7654');
   await gossip.stop();
 });

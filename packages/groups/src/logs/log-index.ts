@@ -110,11 +110,6 @@ export class LogIndex {
     return log && partitionKey(log.place?.of ?? id, log.place?.index ?? 0);
   }
 
-  /** @deprecated Use {@link awaitedBy}. */
-  predecessorsOf(id: string): readonly { readonly log: string; readonly endOffset: number }[] {
-    return this.awaitedBy(id, () => -1).map(({ log, endOffset = Number.POSITIVE_INFINITY }) => ({ log, endOffset }));
-  }
-
   awaitedBy(id: string, cursorIn: (log: string) => number | undefined): readonly AwaitedLog[] {
     const { place, partitioned = '', partitions: count = 0 } = this.#logs.get(id) ?? {};
     if (place?.earlierCounts === undefined) return [];

@@ -1,5 +1,5 @@
 import { requireLimit } from '../limits.js';
-import { Reservations, wakeLater } from './reservations.js';
+import { Reservations } from './reservations.js';
 
 /**
  * Memory that connections share for received requests and unsent answers. The requests for one
@@ -11,8 +11,6 @@ export class MemoryBudget {
   readonly reservations: Reservations;
   readonly #bytesMax: number;
   #usedBytes = 0;
-  /** The callers of `takeTurn`. The first has its turn. */
-  readonly #queue = new Set<() => void>();
 
   /** @throws RangeError unless `bytesMax` is a positive integer */
   constructor(bytesMax: number) {
@@ -37,33 +35,5 @@ export class MemoryBudget {
   /** Counts bytes as used. A negative number frees them. */
   add(bytes: number): void {
     this.#usedBytes += bytes;
-    if (this.#queue.size === 0 || this.freeBytes === 0) return;
-    for (const wake of this.#queue) wakeLater(wake);
-    this.#queue.clear();
-  }
-
-  /**
-   * Whether the caller may exceed the budget. If not, it is woken later.
-   *
-   * @deprecated Connections take no turns: they use `reservations`.
-   */
-  takeTurn(wake: () => void): boolean {
-    this.#queue.add(wake);
-    return this.#first() === wake;
-  }
-
-  /**
-   * Ends the caller's turn, or its wait for one.
-   *
-   * @deprecated As {@link takeTurn}.
-   */
-  endTurn(wake: () => void): void {
-    if (!this.#queue.delete(wake)) return;
-    const next = this.#first();
-    if (next !== undefined) wakeLater(next);
-  }
-
-  #first(): (() => void) | undefined {
-    return this.#queue.values().next().value;
   }
 }

@@ -119,6 +119,6 @@ function nextOf({ waiting }: Account): Claim | undefined {
 }
 
 /** One connection must not run in the middle of another's step. */
-export function wakeLater(wake: () => void): void {
+function wakeLater(wake: () => void): void {
   void Promise.resolve().then(wake);
 }

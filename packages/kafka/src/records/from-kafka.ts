@@ -36,8 +36,6 @@ export interface DecompressionQuota {
 export interface FromKafkaOptions {
   /** The largest batch without compression, in bytes. Default 1 MiB. */
   readonly batchBytesMax?: number | undefined;
-  /** @deprecated Refuses records without a key. The broker does that for a compacted log. */
-  readonly requiresKeys?: boolean | undefined;
   /** Compress the result with LZ4 if the producer used any compression. Default true. */
   readonly allowsLz4?: boolean | undefined;
   /**
@@ -62,8 +60,7 @@ const spentBytesMin = 4096;
  * @throws KafkaError with the code for the partition's answer
  */
 export function fromKafkaBatch(kafka: Buffer | null, options: FromKafkaOptions = {}): Buffer {
-  // oxlint-disable-next-line typescript/no-deprecated -- released programs pass it
-  const { batchBytesMax = batchBytesMaxDefault, requiresKeys = false, allowsLz4 = true, quota } = options;
+  const { batchBytesMax = batchBytesMaxDefault, allowsLz4 = true, quota } = options;
   requireLimit('batchBytesMax', batchBytesMax);
   checkHeader(kafka);
   const producer = producerOf(kafka);
@@ -73,7 +70,7 @@ export function fromKafkaBatch(kafka: Buffer | null, options: FromKafkaOptions =
   const codec = kafka.readInt16BE(fieldAt.attributes) & attribute.codec;
   const body = kafka.subarray(fieldAt.records);
   const plain = codec === codecs.none ? body : decompressWithin(quota, codec, body, batchBytesMax);
-  const { bytes, nulls } = checkRecords(plain, count, baseTime, requiresKeys);
+  const { bytes, nulls } = checkRecords(plain, count, baseTime);
   if (bytes > batchBytesMax) throw tooLarge(batchBytesMax);
   const batch = convertRecords(plain, count, nulls);
   batch.writeBigInt64LE(BigInt(baseTime), headerBytes);
@@ -176,12 +173,7 @@ function decompressWithin(
 }
 
 /** Returns the size of our batch, and the number of null values. */
-function checkRecords(
-  plain: Buffer,
-  count: number,
-  baseTime: number,
-  requiresKeys: boolean,
-): { bytes: number; nulls: number } {
+function checkRecords(plain: Buffer, count: number, baseTime: number): { bytes: number; nulls: number } {
   const walk = new KafkaRecordWalk(plain);
   let [bytes, nulls] = [recordsAt, 0];
   try {
@@ -189,8 +181,6 @@ function checkRecords(
       walk.next();
       walk.checkHeaders();
       if (walk.offsetDelta !== i) throw invalid(`the offset delta ${i}`, walk.offsetDelta);
-      if (requiresKeys && !walk.hasKey)
-        throw invalid('a key in each record of a compacted topic', `none in record ${i}`);
       requireTime(baseTime + walk.timeDelta);
       bytes += varintBytes(walk.convertedLength) + walk.convertedLength;
       if (walk.isNull) nulls += 1;
@@ -229,7 +219,6 @@ class KafkaRecordWalk {
   timeDelta = 0;
   offsetDelta = 0;
   keyAt = 0;
-  hasKey = false;
   valueAt = 0;
   isNull = false;
   headerCount = 0;
@@ -257,7 +246,7 @@ class KafkaRecordWalk {
     this.timeDelta = varints.read();
     this.offsetDelta = varints.read();
     this.keyAt = varints.at;
-    this.hasKey = this.#skip(none) !== none;
+    this.#skip(none);
     this.valueAt = varints.at;
     this.isNull = this.#skip(none) === none;
     this.headerCount = varints.read();
