@@ -18,8 +18,6 @@
 export { isNoSpace } from '@commitlog/log';
 export { isSelfChosen } from '@commitlog/record/format';
 export { AppendChain } from './append/append-chain.js';
-// oxlint-disable-next-line typescript/no-deprecated -- released programs use it
-export { AppendTurns } from './append/append-turns.js';
 export type { AppendResult } from './append/in-flight.js';
 export type {
   Archive,
@@ -61,7 +59,6 @@ export {
   storedExtent,
 } from './copies/stored-log.js';
 export { closedMember, continueAlone, type SurvivingEnds, type SurvivorSettings } from './copies/survivor.js';
-export * from './deprecated-paces.js';
 export { BatchFormat, type BatchFormatComponents } from './entries/batch-format.js';
 export type { CompactionRun } from './entries/switch-batch.js';
 export { ReplicatedLogError, type ReplicatedLogErrorCode, type ReplicatedLogErrorFields } from './errors.js';

@@ -9,7 +9,7 @@ import { CarrierCleaner } from './cleaning/carrier-cleaner.js';
 import { Compactor } from './compaction/compactor.js';
 import type { Jobs } from './housekeeping/housekeeper.js';
 import type { Step } from './housekeeping/job.js';
-import { compactionSettingsOf, ownersOf } from './owners.js';
+import { ownersOf } from './owners.js';
 import { type ReclaimableEnd, reclaimableEnd } from './reclaimable.js';
 import { OverdueTransactions } from './retention/overdue-transactions.js';
 import { ProducerExpiry } from './retention/producer-expiry.js';
@@ -139,24 +139,21 @@ export class LogJobs {
     const { storage, group, committed: applied, administration } = this.#parts;
     const { log, state } = storage;
     storage.enableCompaction();
-    const compactor = new Compactor(
-      { ...this.#settings, compaction: compactionSettingsOf(this.#settings, node) },
-      {
-        log,
-        state,
-        group,
-        applied,
-        clock,
-        random,
-        node,
-        space: this.space,
-        jobs: this.#jobs,
-        retention: this.retention.job,
-        nowMs: this.#nowMs,
-        reclaimableEnd: this.#reclaimableEnd,
-        confirm: () => administration.confirm(),
-      },
-    );
+    const compactor = new Compactor(this.#settings, {
+      log,
+      state,
+      group,
+      applied,
+      clock,
+      random,
+      node,
+      space: this.space,
+      jobs: this.#jobs,
+      retention: this.retention.job,
+      nowMs: this.#nowMs,
+      reclaimableEnd: this.#reclaimableEnd,
+      confirm: () => administration.confirm(),
+    });
     this.#compactor = compactor;
     storage.staysOut = (hasCopy) => compactor.staysOut(hasCopy);
   }

@@ -1,11 +1,9 @@
 import type { RetentionPolicy } from '@commitlog/log';
 import type { GroupInit, MemberId, Problem, RaftHost, Role, Term, TraceSink } from '@commitlog/raft';
 import type { Random } from '@commitlog/runtime';
-import type { AppendTurns } from './append/append-turns.js';
 import type { ArchiveComponents, ArchiveLimits } from './archive/archive-types.js';
 import type { CleaningSettings } from './cleaning/carrier-cleaner.js';
 import type { CompactionComponents, CompactionSettings } from './compaction/compactor.js';
-import type { BackgroundBudget, ScrubPace } from './deprecated-paces.js';
 import type { Housekeeper } from './housekeeping/housekeeper.js';
 import type { ProducerExpirySettings } from './retention/producer-expiry.js';
 import type { RetentionSettings } from './retention/retention.js';
@@ -68,9 +66,6 @@ export interface ReplicatedLogComponents extends LogStorageComponents {
   /** Carries the group's messages and drives its timers. */
   readonly host: RaftHost;
   readonly random: Random;
-  /** Without a broker, pass the same one to all logs of a node that has hundreds. */
-  // oxlint-disable-next-line typescript/no-deprecated -- released programs use it
-  readonly turns?: AppendTurns;
   /** Pass the same one to all logs of a node, so that their jobs take turns. */
   readonly housekeeper?: Housekeeper | undefined;
   /**
@@ -83,14 +78,6 @@ export interface ReplicatedLogComponents extends LogStorageComponents {
    * id.
    */
   readonly nameOf?: (carriedId?: string) => string;
-  /** @deprecated Use `housekeeper`. */
-  // oxlint-disable-next-line typescript/no-deprecated -- released programs use it
-  readonly scrubPace?: ScrubPace;
-  /** @deprecated Use `housekeeper`. */
-  // oxlint-disable-next-line typescript/no-deprecated -- released programs use it
-  readonly budget?: BackgroundBudget;
-  /** @deprecated Use `diskBudget`. */
-  readonly freeBytesOn?: (node: string) => Promise<number | undefined>;
   /** Needed if logs that share this log's Raft group move to groups of their own. */
   readonly moves?: LogMoves;
   /**

@@ -3,7 +3,6 @@ import { encodeBatch } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import { type Fault, SeededRandom, SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
 import {
-  type AppendTurns,
   type ArchiveComponents,
   type CompactionComponents,
   DiskBudget,
@@ -37,8 +36,6 @@ export class Logs {
   moves: LogMoves | undefined;
   /** Shared by all members. Set this before they start. */
   housekeeper: Housekeeper | undefined;
-  // oxlint-disable-next-line typescript/no-deprecated -- released programs use it
-  turns: AppendTurns | undefined;
   /** Set this before the members start. */
   compaction: CompactionComponents | undefined;
   /** Called for each member that starts. */
@@ -100,7 +97,6 @@ export class Logs {
       outcomeOfOverdue: this.outcomeOfOverdue,
       ...(this.moves && { moves: this.moves }),
       ...(this.compaction && { compaction: this.compaction }),
-      ...(this.turns && { turns: this.turns }),
       onFailed: (error) => {
         if (this.logs[at] === opened) this.failures.push(error);
       },

@@ -1,13 +1,13 @@
 import type { Features } from '@commitlog/api/peer';
 import type { SystemStore } from '@commitlog/cluster';
-import type { CompactionComponents, ReplicatedLogComponents } from '@commitlog/replicated-log';
+import type { ReplicatedLogComponents } from '@commitlog/replicated-log';
 import type { Logger } from '@commitlog/runtime';
 import { readCurrentLog } from '../records/catalog-records.js';
 import type { CatalogLog } from '../records/catalog-types.js';
 import { compactionOf, hasCompaction } from './replica-settings.js';
 
 /** What the compacted logs of a node share. */
-interface NodeCompaction extends Pick<CompactionComponents, 'pace' | 'space' | 'freeBytesOn'> {
+interface NodeCompaction {
   readonly features: Features;
   readonly onRun: (outcome: 'done' | 'failed') => void;
 }
@@ -29,10 +29,9 @@ export function logCompaction(
   { nodeCompaction, store, logger }: LogCompactionComponents,
 ): Pick<ReplicatedLogComponents, 'compaction'> {
   if (nodeCompaction === undefined) return {};
-  const { features, onRun, ...shared } = nodeCompaction;
+  const { features, onRun } = nodeCompaction;
   return {
     compaction: {
-      ...shared,
       // An older node could not read the entries of a run.
       policy: () => (features.has('compaction') ? compactionOf(described()) : undefined),
       hasSteps: () => features.has('compactionSteps'),

@@ -3,7 +3,6 @@ import type { SystemStore } from '@commitlog/cluster';
 import { handOverAll, leadsOthers } from '@commitlog/cluster/internal';
 import { KvError } from '@commitlog/kv';
 import {
-  BackgroundBudget,
   type Housekeeper,
   ownersOf,
   type ReplicatedLog,
@@ -38,8 +37,6 @@ export interface ReplicasComponents
       | 'journal'
       | 'housekeeper'
       | 'diskBudget'
-      | 'scrubPace'
-      | 'freeBytesOn'
       | 'isClockTrusted'
       | 'canExpireProducers'
       | 'outcomeOfOverdue'
@@ -84,9 +81,6 @@ const readersWaitMs = 500;
 export class Replicas {
   /** Runs the background work of all replicas. */
   readonly housekeeper: Housekeeper;
-  /** @deprecated Use `housekeeper`. */
-  // oxlint-disable-next-line typescript/no-deprecated -- released programs use it
-  readonly budget: BackgroundBudget;
   readonly #init: HostedLogInit;
   readonly #with: ReplicasComponents;
   readonly #ofLogs: HostedLogComponents;
@@ -105,10 +99,8 @@ export class Replicas {
     setMaxListeners(0, this.#closed.signal);
     this.#with = { ...components, store: endedBy(this.#closed.signal, components.store) };
     const { host, files, clock, random, isClockTrusted, onProblem, quarantine, logger, metrics } = components;
-    const { housekeeper, diskBudget } = ownersOf({ ...components, compaction: components.nodeCompaction });
+    const { housekeeper, diskBudget } = ownersOf(components);
     this.housekeeper = housekeeper;
-    // oxlint-disable-next-line typescript/no-deprecated -- released programs use it
-    this.budget = new BackgroundBudget({ clock, housekeeper });
     const shared: ReplicatedLogComponents = {
       host,
       files,

@@ -56,8 +56,6 @@ export interface AppenderComponents {
   readonly canExpireProducers: () => boolean;
   /** Whether the carried logs are at their limit of producers, which is higher for named ones. */
   readonly isCrowded: (isNamed: boolean) => boolean;
-  /** Only for programs that pass the deprecated `AppendTurns`. */
-  readonly turns?: { take(bytes: number): Promise<void> | undefined } | undefined;
   /** Whether the disks let records go on, and how many may be in flight. */
   readonly admit: () => Go | Wait;
 }
@@ -193,8 +191,8 @@ export class Appender {
   async #run(): Promise<void> {
     this.#isRunning = true;
     while (this.#waiting.length > 0) {
-      // Also without turns: the appends of the same turn of the event loop join this set.
-      await this.#with.turns?.take(this.#waiting.reduce((sum, { bytes }) => sum + bytes, 0));
+      // The appends of the same turn of the event loop join this set.
+      await Promise.resolve();
       // The appends may have been proposed or refused meanwhile.
       if (this.#waiting.length > 0 && this.#leadership === undefined) await this.#beginLeadership();
       this.propose();

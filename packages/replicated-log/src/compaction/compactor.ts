@@ -3,7 +3,6 @@ import { LogError } from '@commitlog/log';
 import type { Index, RaftGroup, Term } from '@commitlog/raft';
 import { batchBytesMaxDefault } from '@commitlog/record';
 import { untilAborted } from '@commitlog/runtime';
-import type { CompactionPace, CompactionSpace } from '../deprecated-paces.js';
 import { carriedOverheadBytes } from '../entries/carried-batch.js';
 import type { CompactionRun } from '../entries/switch-batch.js';
 import { notLeader, ReplicatedLogError } from '../errors.js';
@@ -39,18 +38,10 @@ export interface CompactionSettings {
 
 /** What the compaction of a log needs from its node. `policy` and `onRun` must not throw. */
 export interface CompactionComponents {
-  /** @deprecated Pass `housekeeper` to the log. */
-  // oxlint-disable-next-line typescript/no-deprecated -- released programs use it
-  readonly pace?: CompactionPace;
   /** Returns `undefined` while no run may begin. */
   readonly policy: () => CompactionPolicy | undefined;
   /** Asked before a run, because a member may have an outdated policy. A rejection is a failure. */
   readonly isCurrent: (policy: CompactionPolicy) => Promise<boolean>;
-  /** @deprecated Pass `diskBudget` to the log. */
-  // oxlint-disable-next-line typescript/no-deprecated -- released programs use it
-  readonly space?: CompactionSpace;
-  /** @deprecated Pass `diskBudget` to the log. */
-  readonly freeBytesOn?: (node: string) => Promise<number | undefined>;
   /**
    * Whether all members run a release after 0.1.0. Then a run that lacks space for its whole copy
    * works in several steps, and automatic runs spare the newest records. Default: false.

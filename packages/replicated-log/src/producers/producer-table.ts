@@ -13,7 +13,7 @@ import {
   verdictOf,
   windowAfter,
 } from './producer.js';
-import type { FormerProducerBatch, ProducerBatch } from './producer-window.js';
+import type { ProducerBatch } from './producer-window.js';
 
 /** Default number of remembered producers: those last seen in the log. */
 export const producersMaxDefault = 100_000;
@@ -106,7 +106,7 @@ export class ProducerTable {
   }
 
   /** Applies a data batch. It changes nothing for a producer that is no longer in this table. */
-  appended(id: number, epoch: number, batch: ProducerBatch | FormerProducerBatch): void {
+  appended(id: number, epoch: number, batch: ProducerBatch): void {
     const producer = this.get(id);
     if (producer === undefined || producer.epoch !== epoch) return;
     const changed = producerOf(producer, producer.batches.with(batch));

@@ -36,22 +36,6 @@ export class PlacedBatch implements ProducerBatch {
   }
 }
 
-/** A {@link ProducerBatch} with the names of the first release. */
-export interface FormerProducerBatch extends Omit<ProducerBatch, 'baseOffset' | 'appendTime'> {
-  /** Now `baseOffset`. */
-  readonly offset: number;
-  /** Now `appendTime`. */
-  readonly time: number;
-}
-
-/** A batch that a window returns. */
-export interface RememberedBatch extends ProducerBatch {
-  /** @deprecated Use `baseOffset`. */
-  readonly offset: number;
-  /** @deprecated Use `appendTime`. */
-  readonly time: number;
-}
-
 /**
  * Number of remembered batches per producer, and therefore the maximum that it may have in flight:
  * a retry of an older batch is not recognised.
@@ -147,17 +131,17 @@ export class ProducerWindow {
   }
 
   /** The oldest batch, if the window is full. */
-  get oldestOfAll(): RememberedBatch | undefined {
+  get oldestOfAll(): ProducerBatch | undefined {
     if (this.size < batchesMax) return undefined;
     const reader = new PackedReader(this.#packed);
-    return new Remembered(readBatch(reader, readHead(reader).before));
+    return readBatch(reader, readHead(reader).before);
   }
 
-  *[Symbol.iterator](): Generator<RememberedBatch, void, undefined> {
+  *[Symbol.iterator](): Generator<ProducerBatch, void, undefined> {
     const reader = new PackedReader(this.#packed);
     for (let batch = readHead(reader).before; reader.at < this.#packed.length;) {
       batch = readBatch(reader, batch);
-      yield new Remembered(batch);
+      yield batch;
     }
   }
 
@@ -166,8 +150,7 @@ export class ProducerWindow {
    *
    * @throws RangeError if it lies before the newest one, because a log never goes back
    */
-  with(batch: ProducerBatch | FormerProducerBatch): ProducerWindow {
-    const newest = 'baseOffset' in batch ? batch : { ...batch, baseOffset: batch.offset, appendTime: batch.time };
+  with(newest: ProducerBatch): ProducerWindow {
     const { sequence, count, baseOffset, term, appendTime } = newest;
     const reader = new PackedReader(this.#packed);
     const head = readHead(reader);
@@ -256,30 +239,6 @@ function readReference(reader: Numbers, count = 0): ProducerBatch {
 function lastIn(packed: string): ProducerBatch {
   const reader = new PackedReader(packed, place.last);
   return readReference(reader, reader.read());
-}
-
-class Remembered implements RememberedBatch {
-  readonly sequence: number;
-  readonly count: number;
-  readonly baseOffset: number;
-  readonly term: number;
-  readonly appendTime: number;
-
-  constructor(batch: ProducerBatch) {
-    this.sequence = batch.sequence;
-    this.count = batch.count;
-    this.baseOffset = batch.baseOffset;
-    this.term = batch.term;
-    this.appendTime = batch.appendTime;
-  }
-
-  get offset(): number {
-    return this.baseOffset;
-  }
-
-  get time(): number {
-    return this.appendTime;
-  }
 }
 
 /** The batch as the reference for the next one. */

@@ -1,5 +1,5 @@
 import type { LastSequence } from './last-sequences.js';
-import { type ProducerBatch, ProducerWindow, type RememberedBatch } from './producer-window.js';
+import { type ProducerBatch, ProducerWindow } from './producer-window.js';
 
 /* The rules for one producer, which the table of a log and the view of its leader share. */
 
@@ -32,7 +32,7 @@ export interface Producer extends Registration {
 /** How a producer's batch relates to those in the log. */
 export type Verdict =
   | { readonly kind: 'next' }
-  | { readonly kind: 'duplicate'; readonly of: RememberedBatch }
+  | { readonly kind: 'duplicate'; readonly of: ProducerBatch }
   /** The id is unknown, or belongs to another subject. */
   | { readonly kind: 'unknown' }
   /** The producer was opened again, and has a higher epoch now. */

@@ -18,8 +18,3 @@ test('keeps its batches when several windows continue the same one', async () =>
     { numRuns: 3 },
   );
 });
-
-test('takes and returns batches with the names of the first release', () => {
-  const [batch] = ProducerWindow.empty.with({ sequence: 0, count: 2, offset: 7, term: 1, time: 1000 });
-  expect(batch).toMatchObject({ baseOffset: 7, offset: 7, appendTime: 1000, time: 1000 });
-});
