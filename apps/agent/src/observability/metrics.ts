@@ -397,7 +397,6 @@ export class Metrics {
         const days = read();
         return days && days * secondsPerDay;
       });
-      this.#scraped.gauge(`commitlog_tls_${of}_days_left`, `Deprecated. Days until ${what}.`, read);
     };
     remaining('certificate', 'the certificate of this node expires', () => tls.status.certificateDaysLeft);
     remaining('authority', 'the first CA certificate expires', () => tls.status.authorityDaysLeft);
@@ -415,12 +414,6 @@ export class Metrics {
     this.#scraped.counters(
       'commitlog_audit_events_total',
       'Security events since the start, by kind.',
-      ['kind'],
-      events,
-    );
-    this.#scraped.gauges(
-      'commitlog_audit_events',
-      'Deprecated. Security events since the start, by kind.',
       ['kind'],
       events,
     );

@@ -61,14 +61,12 @@ it('has no value of the log, Raft or gossip while the node starts', async () => 
   ]);
 });
 
-it.each([undefined, 12.5])('has the days of the revocation list only if there is one: %s', async (daysLeft) => {
+it.each([undefined, 12.5])('has the time left of the revocation list only if there is one: %s', async (daysLeft) => {
   const status = { certificateDaysLeft: 80, authorityDaysLeft: 3000, revocationsDaysLeft: daysLeft, connections: 0 };
   const tls = { status } as unknown as NonNullable<MetricsComponents['tls']>;
   const audit = { counts: { 'policy-refused': 2 } } as unknown as NonNullable<MetricsComponents['audit']>;
   const values = await valuesOf(metricsOf({ tls, audit }));
-  expect(values.get('commitlog_tls_revocations_days_left')).toBe(daysLeft);
   expect(values.get('commitlog_tls_revocations_remaining_seconds')).toBe(daysLeft && daysLeft * 86_400);
-  expect(values.get('commitlog_tls_certificate_days_left')).toBe(80);
   expect(values.get('commitlog_tls_certificate_remaining_seconds')).toBe(6_912_000);
   expect(values.get('commitlog_audit_events_total{kind="policy-refused"}')).toBe(2);
 });
