@@ -1,10 +1,9 @@
 import { shellWord } from '@commitlog/runtime/internal';
-import { type BackedUpLog, type BackupContents, directoriesOf, timeOfKeptName } from './backup-contents.js';
-import { type BackupChange, type BackupPlace, copyNamed, directoriesIn, type OpenBackup } from './backup-place.js';
+import { type BackedUpLog, type BackupContents, directoriesOf } from './backup-contents.js';
+import { type BackupChange, type BackupPlace, copyNamed, type OpenBackup } from './backup-place.js';
 import { unusedCopies } from './earlier-copies.js';
 import { BackupError } from './errors.js';
 import { damageOf, keptPoints } from './points.js';
-import { keepPoint } from './run/new-point.js';
 
 /* Changes to a backup that need no cluster. */
 
@@ -21,7 +20,7 @@ const namedMax = 10;
  */
 export async function deleteCopies(place: BackupPlace, named: readonly string[]): Promise<readonly string[]> {
   const removeFrom = async (unused: readonly string[], change: BackupChange): Promise<ReadonlySet<string>> => {
-    const copies = new Set(named.map((each) => chosen(each, { names: unused, what: 'unused copy' }, place)));
+    const copies = new Set(named.map((each) => chosen(each, unused, place)));
     await markErased(copies, { place, change });
     for (const copy of copies) await change.remove(copy);
     return copies;
@@ -56,34 +55,6 @@ async function markErased(copies: ReadonlySet<string>, { place, change }: OpenBa
   }
 }
 
-/**
- * Makes an earlier restore point the current one. The replaced point is kept in turn.
- *
- * @returns the names of both
- * @throws BackupError `wrong-input`, `wrong-file`
- */
-export function returnTo(
-  place: BackupPlace,
-  named: string,
-): Promise<{ readonly returnedTo: string; readonly kept: string }> {
-  return edit(place, async (contents, change) => {
-    const name = chosen(named, { names: await place.keptNames(), what: 'earlier list' }, place);
-    const path = place.pathOf(name);
-    const earlier = await place.keptContents(name);
-    if (earlier === undefined) throw new BackupError('wrong-file', `${path} is missing`, { path });
-    const directories = new Set(await directoriesIn(place));
-    const lost = earlier.logs.find((log) => log.isErased || directoriesOf(log).some((each) => !directories.has(each)));
-    if (lost !== undefined) {
-      throw new BackupError('wrong-file', `${path} cannot be used: its copy of the log "${lost.name}" was deleted`, {
-        path,
-      });
-    }
-    const { name: kept } = await keepPoint(contents, { place, change });
-    await change.publish({ ...earlier, timeMs: timeOfKeptName(name) });
-    return { returnedTo: name, kept };
-  });
-}
-
 async function edit<T>(
   place: BackupPlace,
   work: (contents: BackupContents, change: BackupChange) => Promise<T>,
@@ -105,11 +76,7 @@ async function intactContents(place: BackupPlace): Promise<BackupContents> {
   throw new BackupError('wrong-file', `${contents.damage.message}: run the backup with --repair first`, { path });
 }
 
-function chosen(
-  named: string,
-  { names, what }: { readonly names: readonly string[]; readonly what: string },
-  place: BackupPlace,
-): string {
+function chosen(named: string, names: readonly string[], place: BackupPlace): string {
   // A shell completes the name of a directory with a slash.
   const found = names.find((name) => [name, place.pathOf(name)].includes(named.replace(/\/$/, '')));
   if (found !== undefined) return found;
@@ -118,7 +85,7 @@ function chosen(
       ? `, and more that \`commitlog log verify ${shellWord(place.name)} --json\` or \`commitlog backup ${shellWord(place.name)} --list --json\` lists`
       : '';
   const choices = names.length === 0 ? 'it has none' : `it has ${names.slice(0, namedMax).join(', ')}${more}`;
-  throw new BackupError('wrong-input', `"${named}" is not an ${what} in ${place.name}: ${choices}`, {
+  throw new BackupError('wrong-input', `"${named}" is not an unused copy in ${place.name}: ${choices}`, {
     path: place.name,
   });
 }

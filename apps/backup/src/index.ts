@@ -4,7 +4,7 @@
  * @packageDocumentation
  */
 export type { BackedUpLog } from './backup-contents.js';
-export { deleteCopies, returnTo } from './backup-edits.js';
+export { deleteCopies } from './backup-edits.js';
 export type { BackupPlace } from './backup-place.js';
 export { BucketPlace, type BucketPlaceSettings } from './bucket/bucket-place.js';
 export type { BackupComponents } from './components.js';

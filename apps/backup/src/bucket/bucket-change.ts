@@ -180,7 +180,7 @@ export class BucketChange implements BackupChange {
     };
     const copies = { ...list.copies };
     const progress: Record<string, ListedCopy> = {};
-    // The replaced contents count too, because `--return-to` can bring them back.
+    // The replaced contents count too, because they stay as a restore point.
     for (const name of [onlyCopy, ...usedCopies(contents), ...usedCopies(list.contents)]) {
       const [published, unfinished] = [this.#base.copies[name], this.#unfinished.get(name)];
       if (published === undefined || unfinished === undefined) continue;

@@ -161,7 +161,7 @@ export async function updateBackup(
     vanished: after.clusterId === before.clusterId ? vanishedOf(before, after, entries) : [],
   };
   // No later run finds them again, and this one may fail after its publication.
-  const onKept = (last: KeptPoint): void => removalWarnings(removals, last, place).forEach(options.onWarning);
+  const onKept = (last: KeptPoint): void => removalWarnings(removals, last).forEach(options.onWarning);
   const point = await publishPoint({ before, after }, { place, change }, { ...options, onKept });
   const partialForks = logs.filter(({ entry: { fork }, firstOffset }) => {
     // A fork whose own first records were trimmed no longer has those of its source.

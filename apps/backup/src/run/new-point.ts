@@ -44,11 +44,7 @@ export async function publishPoint(
 }
 
 /** Keeps the current point. One of an earlier release counts as just made. */
-export async function keepPoint(
-  contents: BackupContents,
-  backup: OpenBackup,
-  nowMs: number = backup.place.clock.wallMs(),
-): Promise<KeptPoint> {
+async function keepPoint(contents: BackupContents, backup: OpenBackup, nowMs: number): Promise<KeptPoint> {
   const timeMs = contents.timeMs ?? (await unusedTime(nowMs - 1, backup));
   const name = keptNameAt(timeMs);
   await backup.change.keep(name, contents);

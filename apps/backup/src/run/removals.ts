@@ -1,5 +1,4 @@
 import { type BackedUpLog, type BackupContents, ownStartOf } from '../backup-contents.js';
-import type { BackupPlace } from '../backup-place.js';
 import { listed, offsetsOf, timeText } from '../words.js';
 import type { UpdatedLog } from './log-update.js';
 import type { KeptPoint } from './new-point.js';
@@ -20,13 +19,13 @@ export interface Removals {
   readonly losses: readonly string[];
 }
 
-export function removalWarnings({ losses, gaps, vanished }: Removals, last: KeptPoint, place: BackupPlace): string[] {
+export function removalWarnings({ losses, gaps, vanished }: Removals, last: KeptPoint): string[] {
   const at = `--at ${timeText(last.timeMs)}`;
   return [
     ...listed(
       'the backup now follows a cluster that may have been restored from an older state',
       losses,
-      `Records were removed only where a compacted log has replaced them. A restore with ${at} gets the earlier logs and cursors. If this is the wrong cluster, run this command with --return-to ${place.pathOf(last.name)} to make them the current ones again.`,
+      `Records were removed only where a compacted log has replaced them. A restore with ${at} gets the earlier logs and cursors. If this is the wrong cluster, run this command again with the right one.`,
     ),
     ...listed(
       'the backup has a gap, because these records were removed before a run could copy them',

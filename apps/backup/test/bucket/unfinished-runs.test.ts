@@ -15,7 +15,7 @@ import {
   withWriter,
 } from '../../sim/model.js';
 import { completeRun } from '../../sim/scenarios.js';
-import { deleteCopies, returnTo } from '../../src/backup-edits.js';
+import { deleteCopies } from '../../src/backup-edits.js';
 import { type BackupChange, onlyCopy } from '../../src/backup-place.js';
 import { withEarlierCopies } from '../../src/earlier-copies.js';
 import { BrokenOff } from '../../src/run/backup-log.js';
@@ -32,7 +32,6 @@ const run = (work: (change: BackupChange) => Promise<void>) => world.change(work
 
 it.each<[string, () => Promise<unknown>]>([
   ['--delete-copy', () => deleteCopies(place(), ['logs/gone'])],
-  ['--return-to', async () => returnTo(place(), (await place().keptNames())[0]!)],
   ['a run that cannot read the logs', () => run((change) => change.publish())],
   [
     'a run that opens a copy, but cannot compare it with its log,',

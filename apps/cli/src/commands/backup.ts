@@ -1,5 +1,5 @@
 import { type BlockingTransaction, blockingText } from '@commitlog/api';
-import { type BackupPlace, backUp, deleteCopies, listPoints, returnTo } from '@commitlog/backup';
+import { type BackupPlace, backUp, deleteCopies, listPoints } from '@commitlog/backup';
 import { clearerUnit, timeUnits } from '@commitlog/runtime';
 import { type Command, Option } from 'commander';
 import { backupMessages, backupReport, damageLines, pointsReport } from '../backup/backup-report.js';
@@ -27,7 +27,6 @@ interface BackupOptions extends ConnectionOptions, PlaceOptions {
   readonly repair?: boolean;
   readonly list?: boolean;
   readonly deleteCopy?: readonly string[];
-  readonly returnTo?: string;
 }
 
 /** The flags of a run, which the other actions refuse. */
@@ -47,22 +46,14 @@ export function backupCommand(parent: Command, invocation: Invocation): void {
     )
     .option('--require-complete', 'exit with 1 if the backup lacks logs, groups or records that the cluster has')
     .option('--repair', 'also check all earlier records, and copy damaged ones again')
-    .addOption(new Option('--list', 'only list the restore points; needs no cluster').conflicts([...ofRun, 'returnTo']))
+    .addOption(new Option('--list', 'only list the restore points; needs no cluster').conflicts(ofRun))
     .addOption(
       new Option(
         '--delete-copy <copy>',
         'only erase this unused copy of a log, as listed by log verify, from all restore points; may be repeated',
       )
         .argParser(listOf(nonEmpty))
-        .conflicts([...ofRun, 'log', 'list', 'returnTo']),
-    )
-    .addOption(
-      new Option(
-        '--return-to <list>',
-        'deprecated, use restore --at: only make the point BACKUP-<time>.json the current one',
-      )
-        .argParser(nonEmpty)
-        .conflicts([...ofRun, 'log']),
+        .conflicts([...ofRun, 'log', 'list']),
     )
     .addHelpText(
       'after',
@@ -85,10 +76,6 @@ Examples:
         const deleted = await deleteCopies(place, options.deleteCopy);
         const text = deleted.map((copy) => `deleted ${place.pathOf(copy)}\n`).join('');
         invocation.print({ json: { dir: place.name, deleted }, text });
-      } else if (options.returnTo !== undefined) {
-        const { returnedTo, kept } = await returnTo(place, options.returnTo);
-        const text = `${place.name} has the logs and cursors of ${returnedTo} again. To undo this, use --return-to ${kept}\n`;
-        invocation.print({ json: { dir: place.name, returnedTo, kept }, text });
       } else await run(place, options, invocation);
     });
 }

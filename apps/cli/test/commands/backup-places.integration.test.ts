@@ -149,22 +149,21 @@ describe.each(['directory', 'bucket'])('a backup in a %s', (kind) => {
     expect(await json('log verify PLACE')).toMatchObject({ records: 1, unusedCopies: [] });
   });
 
-  it('returns to the list from before a run against an older cluster', async () => {
+  it('recovers from a run against an older cluster as its warning says', async () => {
     const { client, run, json, append, restored } = await withPlace(kind);
     await client.logs.create('orders');
     await append('orders', 'tea');
     await json('backup PLACE');
     const older = await restored();
-    const { id } = await client.logs.create('later');
+    await client.logs.create('later');
     await append('later', 'milk');
     await json('backup PLACE');
-    const [advice] = /--return-to \S+/.exec((await run('backup PLACE', older)).err)!;
+    const [advice] = /--at \S+/.exec((await run('backup PLACE', older)).err)!;
 
-    const { kept } = await json(`backup PLACE ${advice}`, { environment: {} });
-    expect((await json('restore PLACE again --node-id n1')).logs).toEqual(listing({ log: 'later', records: 1 }));
-    await json(`backup PLACE --return-to ${kept as string}`);
-    await json(`backup PLACE --delete-copy logs/${id}`);
-    expect((await run(`backup PLACE ${advice}`)).err).toContain('its copy of the log "later" was deleted');
+    const logs = listing({ log: 'later', records: 1 });
+    expect((await json(`restore PLACE earlier --node-id n1 ${advice}`)).logs).toEqual(logs);
+    await json('backup PLACE');
+    expect((await json('restore PLACE again --node-id n1')).logs).toEqual(logs);
   });
 });
 
