@@ -124,7 +124,7 @@ const newestRelease = released.at(-1);
 /** @type {Verdict} */
 const upgradePassed = ({ upgrades }) => upgrades.length === 1 && upgrades[0].passed;
 
-/** Without the slow ones: `gitNpm`, `npxGit`, `packages`, `commands` and `testRunners`. */
+/** Without the slow ones, which install from git, type commands, or start test runners. */
 const installChecks = [
   'tarballNpm',
   'tarballPnpm',
@@ -136,6 +136,7 @@ const installChecks = [
   'sdkWithoutS3',
   'links',
   'examples',
+  'releasedExamples',
 ];
 
 /** @type {Verdict} */

@@ -2,7 +2,8 @@
  * `pnpm test:install [--json] [NAME …]`: installs the package `commitlog` outside of this
  * repository, as the README describes, and uses it: most checks append a record to a cluster of
  * three servers and read it back. `links`, `examples`, `commands` and `testRunners` check the
- * installed manual, and `packages` installs single packages. Uncommitted files count, too.
+ * installed manual, `released…` that of the last release, and `packages` installs single packages.
+ * Uncommitted files count, too.
  *
  * With --json the last line of standard output has `{ ok, seconds, megabytes }` for each check: how
  * long it took to install, bundle, compile or check, and the size of the installed packages with
@@ -17,6 +18,7 @@ import { build as vite } from 'vite';
 import { root } from '../workspace.mjs';
 import { checkCommands, checkExamples, checkLinks } from './manual.mjs';
 import { makeFolder, once, run, tarball, top } from './projects.mjs';
+import { releasedManual } from './released-manual.mjs';
 import { checkSdkWithoutS3 } from './s3-library.mjs';
 import { checkSinglePackages } from './single-packages.mjs';
 import { checkJest, checkTestRunners } from './test-runners.mjs';
@@ -218,7 +220,9 @@ const checks = {
   examples: () => uses(checkExamples),
   commands: () => uses(checkCommands),
   testRunners: () => uses(checkTestRunners),
-  packages: () => uses(checkSinglePackages),
+  releasedExamples: () => uses((installed) => checkExamples(installed, releasedManual())),
+  releasedCommands: () => uses(() => checkCommands(releasedManual())),
+  packages: () => uses((installed) => checkSinglePackages(installed, releasedManual())),
 };
 
 const { values: flags, positionals: chosen } = parseArgs({

@@ -1,15 +1,15 @@
-/** Checks the manual in the installed package: its links, examples and first commands. */
+/** Checks a manual against the installed package: its links, examples and first commands. */
 import { once } from 'node:events';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { brokenLinksOf, codeBlocksOf } from '../lint/markdown.mjs';
 import { root } from '../workspace.mjs';
 import { environment, makeFolder, run, tarball } from './projects.mjs';
 import { Terminal } from './terminal.mjs';
 
-const pagesOf = (/** @type {string} */ installed) =>
-  readdirSync(installed, { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith('.md'));
+const pagesOf = (/** @type {string} */ manual) =>
+  readdirSync(manual, { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith('.md'));
 
 /** @param {string} installed the folder of the package */
 export function checkLinks(installed) {
@@ -31,13 +31,14 @@ const complete = /\b(connect|createTestCluster)\b[^;]* from 'commitlog['/]/;
  * `docs-http.md-2.mts` is in the second block of TypeScript in docs/http.md.
  *
  * @param {string} installed the folder of the package
+ * @param {string} manual the folder with the pages
  * @returns {string} the folder with the examples
  */
-export function checkExamples(installed) {
+export function checkExamples(installed, manual = installed) {
   /** @type {Record<string, string>} */
   const examples = {};
-  for (const page of pagesOf(installed)) {
-    for (const [at, block] of codeBlocksOf(join(installed, page), 'ts').entries()) {
+  for (const page of pagesOf(manual)) {
+    for (const [at, block] of codeBlocksOf(join(manual, page), 'ts').entries()) {
       if (complete.test(block)) examples[`${page.replaceAll('/', '-')}-${at + 1}.mts`] = block;
     }
   }
@@ -58,9 +59,12 @@ export function checkExamples(installed) {
       '@commitlog/agent': [join(installed, 'dist/lib/testing.d.ts')],
     },
   };
-  const config = { compilerOptions, files: Object.keys(examples), include: [join(installed, 'apps/client/examples')] };
+  const config = { compilerOptions, files: Object.keys(examples), include: [join(manual, 'apps/client/examples')] };
   if (config.files.length === 0) throw new Error('expected complete examples in the manual, found none');
-  const folder = makeFolder('project/examples', { ...examples, 'tsconfig.json': JSON.stringify(config) });
+  const folder = makeFolder(`project/examples-${basename(manual)}`, {
+    ...examples,
+    'tsconfig.json': JSON.stringify(config),
+  });
   run(folder, join(root, 'node_modules/.bin/tsc'));
   return folder;
 }
@@ -69,7 +73,7 @@ export function checkExamples(installed) {
 const forClone = /^npm (test|run demo)\b/;
 
 /** These commands run until Ctrl-C, so each gets a terminal of its own. */
-const lasting = /^(npx )?commitlog dev\b|^curl -N |^node orders\.mts/;
+const lasting = /^(npx )?commitlog dev\b|^curl -N |^(node|npx tsx) orders\.mts/;
 
 /** The ports that the pages use. */
 const ports = [7654, 7655, 7656, 7664, 7665, 7674, 7675];
@@ -77,15 +81,19 @@ const ports = [7654, 7655, 7656, 7664, 7665, 7674, 7675];
 /**
  * Runs the commands of the README, the tutorial and the page about HTTP, as one user in one folder.
  *
- * @param {string} installed the folder of the package
+ * @param {string} manual the folder with the pages
  * @returns {Promise<string>} the user's folder
  */
-export async function checkCommands(installed) {
-  const readme = join(installed, 'README.md');
-  const tutorial = join(installed, 'docs/start.md');
+export async function checkCommands(manual) {
+  const readme = join(manual, 'README.md');
+  const tutorial = join(manual, 'docs/start.md');
   const [program = ''] = codeBlocksOf(readme, 'ts');
   const [order = '', worker = '', firstTest = ''] = codeBlocksOf(tutorial, 'ts');
-  const folder = makeFolder('manual', { 'package.json': '{}', 'orders.mts': program, 'first.test.mts': firstTest });
+  const folder = makeFolder(`user-${basename(manual)}`, {
+    'package.json': '{}',
+    'orders.mts': program,
+    'first.test.mts': firstTest,
+  });
   await followPage(readme, folder, [
     [/commitlog dev/, ':7656/console'],
     [/orders\.mts/, 'one tea for table 4\none coffee for table 7'],
@@ -106,7 +114,7 @@ export async function checkCommands(installed) {
   const after = readdirSync(folder).join(', ');
   if (after !== before) throw new Error(`after the tutorial, expected the files ${before}; found ${after}`);
 
-  await followPage(join(installed, 'docs/http.md'), folder, [
+  await followPage(join(manual, 'docs/http.md'), folder, [
     [/commitlog dev/, ':7656/console'],
     [/offset=-1/, '[{"text":"hello"}]'],
   ]);
