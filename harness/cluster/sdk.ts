@@ -14,13 +14,13 @@ export function loadSdk(url: string = installedSdk): Promise<typeof import('@com
   return import(url);
 }
 
-/** Connects an application to all nodes of a cluster. @param url see {@link loadSdk} */
+/** Connects an application to all nodes of a cluster. */
 export async function connectSdk(
   cluster: ProcessCluster,
-  settings: { readonly deadlineMs?: number } = {},
-  url?: string,
+  { deadlineMs }: { readonly deadlineMs?: number } = {},
 ): Promise<Commitlog> {
-  return await (await loadSdk(url)).connect({ ...sdkSettingsOf(cluster), ...settings });
+  const { connect } = await loadSdk();
+  return await connect({ ...sdkSettingsOf(cluster), ...(deadlineMs !== undefined && { deadline: `${deadlineMs}ms` }) });
 }
 
 export function sdkSettingsOf(cluster: ProcessCluster): {

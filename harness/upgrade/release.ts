@@ -4,7 +4,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Commitlog } from '@commitlog/client';
 import { type CommandOptions, runCommand } from '../cluster/command-line.js';
 import type { ProcessCluster } from '../cluster/process-cluster.js';
-import { connectSdk, loadSdk } from '../cluster/sdk.js';
+import { loadSdk, sdkSettingsOf } from '../cluster/sdk.js';
 import { cached, runTool } from '../tools/cache.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -62,13 +62,19 @@ export function sdkOf(release: string): ReturnType<typeof loadSdk> {
   return loadSdk(sdkUrlOf(release));
 }
 
+/** Whether the SDK of a runnable release takes durations as text. Before 0.4.0, it took numbers. */
+export async function takesUnits(release: string): Promise<boolean> {
+  return (await protocolOf(release)) >= 17;
+}
+
 /** Connects the SDK of a runnable release to all nodes of a cluster. */
-export function connectRelease(
+export async function connectRelease(
   release: string,
   cluster: ProcessCluster,
-  settings: { readonly deadlineMs?: number } = { deadlineMs: 60_000 },
+  { deadlineMs }: { readonly deadlineMs?: number } = { deadlineMs: 60_000 },
 ): Promise<Commitlog> {
-  return connectSdk(cluster, settings, sdkUrlOf(release));
+  const deadline: object = (await takesUnits(release)) ? { deadline: `${deadlineMs}ms` } : { deadlineMs };
+  return await (await sdkOf(release)).connect({ ...sdkSettingsOf(cluster), ...(deadlineMs !== undefined && deadline) });
 }
 
 /** The values of all records that a reader gets from a log now, as text. */

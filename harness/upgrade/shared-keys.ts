@@ -106,8 +106,7 @@ export class SharedKeys implements BackedUpData {
       group: this.#name,
       logs: this.#name,
       concurrency: 'key',
-      // oxlint-disable-next-line typescript/no-deprecated -- earlier releases have only this name
-      retryMs: { first: hourMs, max: hourMs },
+      retry: { first: `${hourMs}ms`, max: `${hourMs}ms` },
       // Without this callback, the worker prints the planned failure.
       on: { retry: () => {} },
     });

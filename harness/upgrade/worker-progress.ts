@@ -4,7 +4,7 @@ import type { Commitlog, GroupLogDescription } from '@commitlog/client';
 import type { ProcessCluster } from '../cluster/process-cluster.js';
 import { eventually } from '../cluster/waiting.js';
 import type { BackedUpData } from './old-backup.js';
-import { connectRelease, currentRelease, type Handover, protocolOf, sdkOf } from './release.js';
+import { connectRelease, currentRelease, type Handover, protocolOf, sdkOf, takesUnits } from './release.js';
 
 /** No delay of this length ends during the test. */
 const hourMs = 3_600_000;
@@ -21,6 +21,8 @@ export class WorkerProgress implements BackedUpData {
   readonly #name: string;
   readonly #writer: Commitlog;
   readonly #successor: Commitlog;
+  /** The successor's setting for the delay of retries. */
+  readonly #laterRetry: object;
   /** Number of jobs in the log. */
   #count = 0;
   /** When the next attempt of `delayed/1` is due, in ms since 1970. */
@@ -28,15 +30,16 @@ export class WorkerProgress implements BackedUpData {
   /** The progress in the writer's backup. Releases up to 0.4.0 copy only the cursor. */
   #backedUp: Pick<GroupLogDescription, 'front' | 'waitingLanes'> = {};
 
-  private constructor(name: string, writer: Commitlog, successor: Commitlog) {
+  private constructor(name: string, writer: Commitlog, successor: Commitlog, laterRetry: object) {
     this.#name = name;
     this.#writer = writer;
     this.#successor = successor;
+    this.#laterRetry = laterRetry;
   }
 
   static async write(cluster: ProcessCluster, { name, from, to }: Handover): Promise<WorkerProgress> {
     const writer = await connectRelease(from, cluster);
-    const progress = new WorkerProgress(name, writer, await connectRelease(to, cluster));
+    const progress = new WorkerProgress(name, writer, await connectRelease(to, cluster), await retryOf(to, hourMs));
     const { retryLater } = await sdkOf(from);
     const calls = new Set<string>();
     const handler: Handler = (job, attempt) => {
@@ -47,9 +50,11 @@ export class WorkerProgress implements BackedUpData {
     };
     await writer.logs.create(name, {});
     await progress.#add(['done/1', 'flaky/1', 'done/2', 'flaky/2']);
-    await runWorker(writer, name, 10, handler, () => deepStrictEqual(calls.has('flaky/1 attempt 3'), true));
+    await runWorker(writer, name, await retryOf(from, 10), handler, () =>
+      deepStrictEqual(calls.has('flaky/1 attempt 3'), true),
+    );
     await progress.#add(['delayed/1', 'delayed/2', 'done/3']);
-    await runWorker(writer, name, hourMs, handler, async () => {
+    await runWorker(writer, name, await retryOf(from, hourMs), handler, async () => {
       const { lastFailure } = await statusOf(writer, name);
       deepStrictEqual([lastFailure?.offset, calls.has('done/3 attempt 1')], [4, true]);
       progress.#retryAtMs = lastFailure!.retryAtMs!;
@@ -72,7 +77,7 @@ export class WorkerProgress implements BackedUpData {
     await this.#add(['done/4']);
     const calls: string[] = [];
     const handler: Handler = (job, attempt) => void calls.push(`${job} attempt ${attempt}`);
-    await runWorker(this.#successor, this.#name, hourMs, handler, async () => {
+    await runWorker(this.#successor, this.#name, this.#laterRetry, handler, async () => {
       const { cursor, front, wait } = await statusOf(this.#successor, this.#name);
       deepStrictEqual(
         { cursor, front, reason: wait?.reason, untilMs: wait?.untilMs },
@@ -99,11 +104,18 @@ export class WorkerProgress implements BackedUpData {
   }
 }
 
+/** The setting for one fixed delay between attempts, in the form that a release takes. */
+async function retryOf(release: string, ms: number): Promise<object> {
+  return (await takesUnits(release))
+    ? { retry: { first: `${ms}ms`, max: `${ms}ms` } }
+    : { retryMs: { first: ms, max: ms } };
+}
+
 /** Runs a worker until `check` throws no error, and closes it, which saves its progress. */
 async function runWorker(
   client: Commitlog,
   name: string,
-  retryMs: number,
+  retry: object,
   handler: Handler,
   check: () => unknown,
 ): Promise<void> {
@@ -111,8 +123,7 @@ async function runWorker(
     group: name,
     logs: name,
     concurrency: 'key',
-    // oxlint-disable-next-line typescript/no-deprecated -- earlier releases have only this name
-    retryMs: { first: retryMs, max: retryMs },
+    ...retry,
     // Without this callback, the worker prints each planned failure.
     on: { retry: () => {} },
   });

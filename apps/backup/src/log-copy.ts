@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ReplicaCopy } from '@commitlog/agent';
-import { type FoundLog, LogError, readLog } from '@commitlog/log';
+import { LogError, type ReadOnlyLog, readLog } from '@commitlog/log';
 import { batchBytesMaxLargest, batches, batchTypes, typeOf } from '@commitlog/record';
 import type { StoredCopy } from './backup-place.js';
 import { type CopySummary, endOf, isCompactedBackup, partsOf, summaryOf } from './compacted-copy.js';
@@ -94,7 +94,7 @@ export function plainCopyOf(stored: StoredCopy, dir: string): LogCopy {
 }
 
 /** Reads the intact entries of a log, without changing its files. */
-export function entriesIn(place: LogPlace, components: Components, found?: FoundLog): AsyncIterable<Buffer> {
+export function entriesIn(place: LogPlace, components: Components, found?: ReadOnlyLog): AsyncIterable<Buffer> {
   let log = found;
   return {
     async *[Symbol.asyncIterator]() {
@@ -123,7 +123,7 @@ export function isDamage(error: unknown): error is LogError {
 }
 
 async function* readEntries(
-  log: FoundLog,
+  log: ReadOnlyLog,
   place: LogPlace,
   components: Components,
 ): AsyncGenerator<Buffer, void, undefined> {
@@ -147,7 +147,7 @@ async function* readEntries(
  *
  * @throws LogError `locked` if another process has the log open, or has changed its range
  */
-async function requireUnchanged({ start, end }: FoundLog, place: LogPlace, components: Components): Promise<void> {
+async function requireUnchanged({ start, end }: ReadOnlyLog, place: LogPlace, components: Components): Promise<void> {
   const now = await readLog(place, components).catch((error: unknown) => {
     if (error instanceof LogError && error.code === 'locked') throw error;
   });

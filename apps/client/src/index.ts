@@ -40,7 +40,6 @@ export type {
   ConsumeFrom,
   Consumer,
   ConsumerCallbacks,
-  ConsumerSettings,
   FailedRecord,
   TransformTarget,
   WorkerSettings,

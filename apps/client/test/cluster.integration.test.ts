@@ -298,7 +298,7 @@ describe('connecting', () => {
   test.each([
     [{ servers: [] }, /servers/],
     [{ servers: 'localhost' }, /host:port/],
-    [{ servers: 'localhost:1', deadlineMs: 0 }, /deadlineMs/],
+    [{ servers: 'localhost:1', deadline: '0s' as const }, /deadline/],
     [{ servers: 'localhost:1', log: '../x' }, /log/],
     [{ servers: 'localhost:1', insecure: false }, /tls/],
     [{ servers: 'localhost:1', insecure: false, tls: { ca: '/none', cert: '/none', key: '/none' } }, /tls/],

@@ -43,7 +43,7 @@ function bySdk(checkout: string, flags: readonly string[] = [], method: 'append'
     ...servers,
     async start(cluster) {
       await servers.start(cluster);
-      const settings = { ...sdkSettingsOf(cluster), deadlineMs: 180_000 };
+      const settings = { ...sdkSettingsOf(cluster), deadline: '180s' };
       const command = [process.execPath, ...process.execArgv, sdkDriver, sdk, JSON.stringify(settings), method];
       return clientIn(new Driver(command, cluster.stopped));
     },

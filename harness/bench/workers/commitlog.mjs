@@ -5,7 +5,7 @@ import { customers, handlers, jobOf, measureRate, measureSlice, serve } from './
 
 const [sdk, host, port] = process.argv.slice(2);
 const { connect, json } = await import(sdk);
-const client = await connect({ servers: `${host}:${port}`, insecure: true, codec: json(), deadlineMs: 60_000 });
+const client = await connect({ servers: `${host}:${port}`, insecure: true, codec: json(), deadline: '60s' });
 const backlog = 700_000;
 const everyCustomer = Array.from({ length: customers }, (_, customer) => customer);
 const isFailing = (customer) => customer % 20 === 0;

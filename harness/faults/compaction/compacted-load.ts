@@ -79,7 +79,7 @@ export class CompactedLoad {
       const client = this.#cluster.client(await this.#cluster.leader(), logsV1.LogsDefinition);
       return (await client.describeLog({ log })).replicas.length === 3;
     });
-    this.#table = await TableProcess.start(log, { ...sdkSettingsOf(this.#cluster), deadlineMs });
+    this.#table = await TableProcess.start(log, { ...sdkSettingsOf(this.#cluster), deadline: `${deadlineMs}ms` });
     this.#startWriter();
   }
 

@@ -6,7 +6,7 @@ const program = `
   import { connect, text } from 'commitlog';
   import { createTestCluster } from 'commitlog/testing';
   const cluster = await createTestCluster({ nodes: 1 });
-  const client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 60000 });
+  const client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: '60s' });
   await client.logs.create('orders');
   const appended = await client.log('orders').append('tea');
   await cluster.stopNode('n1');

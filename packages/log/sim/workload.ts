@@ -1,4 +1,4 @@
-import { type CompleteLog, openLog } from '@commitlog/log';
+import { type Log, openLog } from '@commitlog/log';
 import { batchTypes, encodeBatch, encodeControlBatch } from '@commitlog/record';
 import { directBlockBytes } from '@commitlog/runtime';
 import { SeededRandom, SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
@@ -20,7 +20,7 @@ export class Workload {
   readonly #watch: (disk: SimulatedDisk) => void;
   #disk = new SimulatedDisk();
   #clock = new SimulatedClock();
-  #log!: CompleteLog;
+  #log!: Log;
   /** The content of the log once all requested operations are done. */
   #target: LogState = emptyState;
   #allowed: readonly LogState[] = [];

@@ -134,7 +134,7 @@ export interface Log {
    *
    * @throws LogError as `positionAt` does
    */
-  sizeOf?(after: number, through: number): Promise<number>;
+  sizeOf(after: number, through: number): Promise<number>;
 
   /**
    * Starts a new segment, unless the active one is empty. Trimming frees whole segments only.
@@ -142,7 +142,7 @@ export interface Log {
    * @throws LogError `no-space`, `read-only`, `permission`, `too-many-files`, `io`: nothing is
    * changed. `fenced`, `closed`
    */
-  seal?(): Promise<void>;
+  seal(): Promise<void>;
 
   /**
    * Removes every batch after `index`. Batches appended before this call are written first; those
@@ -216,7 +216,18 @@ export interface Log {
    * @throws LogError `fenced`, `closed`; `no-space`, `read-only`, `permission`, `too-many-files`,
    * `io` if it cannot be saved how far the log is synced. Then the files stay open
    */
-  rest?(): Promise<void>;
+  rest(): Promise<void>;
+
+  /** Replaces a segment with a copy without its trimmed batches. @throws LogError as `mend` does */
+  shorten(segmentId: number): Promise<void>;
+
+  /**
+   * Syncs the durable batches in the log's own files, so that they outlive damage to the journal.
+   *
+   * @internal
+   * @throws LogError `fenced`, `closed`
+   */
+  syncSegments(): Promise<void>;
 
   /**
    * Makes waiting appends durable, closes the files and releases the directory. A second call does
@@ -251,20 +262,4 @@ export interface FollowRequest extends ReadRequest {
   readonly follow?: boolean;
   /** Ends the iteration by throwing the signal's reason. */
   readonly signal?: AbortSignal;
-}
-
-/** A {@link Log} with the methods that were added after the first release. `openLog` returns it. */
-export interface CompleteLog extends Log {
-  sizeOf(after: number, through: number): Promise<number>;
-  seal(): Promise<void>;
-  rest(): Promise<void>;
-  /** Replaces a segment with a copy without its trimmed batches. @throws LogError as `mend` does */
-  shorten(segmentId: number): Promise<void>;
-  /**
-   * Syncs the durable batches in the log's own files, so that they outlive damage to the journal.
-   *
-   * @internal
-   * @throws LogError `fenced`, `closed`
-   */
-  syncSegments(): Promise<void>;
 }

@@ -10,7 +10,7 @@ import { FilePool } from './file-pool.js';
 import { HardStateFile } from './hard-state-file.js';
 import type { Journal } from './journal/journal.js';
 import { names } from './layout.js';
-import type { CompleteLog } from './log.js';
+import type { Log } from './log.js';
 import { readManifest, recover } from './recovery.js';
 import type { SegmentHome } from './segment.js';
 import { SegmentedLog } from './segmented-log.js';
@@ -34,7 +34,7 @@ export interface LogComponents {
  * `permission`, `no-space`, `too-many-files`, `io`, `fenced` if a sync fails. The message says what
  * to do, and no existing data is lost
  */
-export async function openLog(settings: LogSettings, components: LogComponents): Promise<CompleteLog> {
+export async function openLog(settings: LogSettings, components: LogComponents): Promise<Log> {
   const resolved = resolveSettings(settings);
   const files = requireFiles(components);
   const clock = requireClock(components);
@@ -61,7 +61,7 @@ async function openLocked(
   durable: Watermark,
   settings: ResolvedSettings,
   { clock, journal: shared }: Omit<LogComponents, 'files'>,
-): Promise<CompleteLog> {
+): Promise<Log> {
   const { cluster, log, batchBytesMax, checkpoint } = settings;
   const pool = new FilePool(directory, settings.openFilesMax);
   const bare: SegmentHome = { directory, pool, identity: { cluster, log }, settings };

@@ -19,7 +19,7 @@ import type { HardState } from './format/hard-state.js';
 import type { SealedSegment } from './format/manifest.js';
 import type { HardStateFile } from './hard-state-file.js';
 import { names } from './layout.js';
-import type { Appended, AppendOptions, CompleteLog, FollowRequest, TrimOptions } from './log.js';
+import type { Appended, AppendOptions, FollowRequest, Log, TrimOptions } from './log.js';
 import { Mender } from './mender.js';
 import type { FetchBatches } from './mending.js';
 import { checkedPosition, type LogPosition, positionOf } from './position.js';
@@ -48,7 +48,7 @@ const admitted = { isChecked: true };
 const unstamped = { index: 0, term: 0, baseOffset: 0, appendTime: 0 };
 
 /** See {@link Log}. */
-export class SegmentedLog implements CompleteLog {
+export class SegmentedLog implements Log {
   readonly #parts: LogParts;
   readonly #reader: Reader;
   readonly #mender: Mender;

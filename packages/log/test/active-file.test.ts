@@ -1,4 +1,4 @@
-import type { CompleteLog } from '@commitlog/log';
+import type { Log } from '@commitlog/log';
 import { expect, it } from 'vitest';
 import { appendBig, appendEach, batchOf, refused, valuesOf, World, words } from './world.js';
 
@@ -9,7 +9,7 @@ function lengthIn(world: World): number {
   return world.bytesOf(world.names.filter((name) => name.endsWith('.log')).at(-1)!).length;
 }
 
-function dataIn(log: CompleteLog): number {
+function dataIn(log: Log): number {
   return log.segments.at(-1)!.bytes;
 }
 

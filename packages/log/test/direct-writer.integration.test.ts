@@ -1,7 +1,7 @@
 import { mkdtemp, readdir, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type CompleteLog, openLog, verifyLog } from '@commitlog/log';
+import { type Log, openLog, verifyLog } from '@commitlog/log';
 import { directBlockBytes } from '@commitlog/runtime';
 import { nodeClock, nodeFiles } from '@commitlog/runtime/node';
 import { SeededRandom } from '@commitlog/simulation';
@@ -27,7 +27,7 @@ async function survivorsOf(world: World): Promise<string[]> {
 }
 
 /** A batch after which the log's segment ends this far from the end of a block. */
-function batchEndingAt(log: CompleteLog, distance: number): Buffer {
+function batchEndingAt(log: Log, distance: number): Buffer {
   const { bytes } = log.segments.at(-1)!;
   for (let length = 0; ; length += 1) {
     const batch = batchOf(`fitted ${'.'.repeat(length)}`);

@@ -1,8 +1,8 @@
-import type { CompleteLog } from '@commitlog/log';
+import type { Log } from '@commitlog/log';
 import { expect, it } from 'vitest';
 import { appendBig, batchOf, behind, big, quiet, refused, valuesOf, World, words } from './world.js';
 
-type Change = (log: CompleteLog) => Promise<unknown>;
+type Change = (log: Log) => Promise<unknown>;
 
 const before = words(1, 3);
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { CompleteLog, LogPosition } from '@commitlog/log';
+import type { Log, LogPosition } from '@commitlog/log';
 import {
   appendTimeOf,
   batches,
@@ -84,7 +84,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 
 class Play {
   #world = new World();
-  #log!: CompleteLog;
+  #log!: Log;
   readonly #model: Model = { base: origin, batches: [], start: origin };
   readonly #random = new SeededRandom('model');
 
@@ -199,7 +199,7 @@ class Play {
     assert.deepEqual(tail.nextOffset - start.nextOffset, records);
   }
 
-  async #read(from: Parameters<CompleteLog['read']>[0]['from']): Promise<string[]> {
+  async #read(from: Parameters<Log['read']>[0]['from']): Promise<string[]> {
     const found: string[] = [];
     const maxBytes = 1 + this.#random.below(8000);
     for await (const { bytes } of this.#log.slices({ from, maxBytes })) {

@@ -1,4 +1,4 @@
-import { type CompleteLog, openLog } from '@commitlog/log';
+import { type Log, openLog } from '@commitlog/log';
 import { SeededRandom } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import { SlowFiles } from './slow-files.js';
@@ -38,7 +38,7 @@ it('frees the memory of indexes, and finds the same batches afterwards', async (
   expect(await valuesOf(log, { offset: 13 })).toEqual(words(14, 30));
 });
 
-it.each<[what: string, change: (log: CompleteLog) => Promise<void>, left: string[]]>([
+it.each<[what: string, change: (log: Log) => Promise<void>, left: string[]]>([
   ['truncated', (log) => log.truncateAfter(2), words(1, 2)],
   ['trimmed', (log) => log.trimBefore(7), words(7, 9)],
   ['sealed', (log) => log.seal(), words(1, 9)],

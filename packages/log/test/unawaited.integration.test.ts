@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { type CompleteLog, LogError, type LogPosition, openLog, verifyLog } from '@commitlog/log';
+import { type Log, LogError, type LogPosition, openLog, verifyLog } from '@commitlog/log';
 import { batches, indexOf } from '@commitlog/record';
 import {
   faults,
@@ -94,7 +94,7 @@ class Play {
   readonly #followers: Promise<void>[] = [];
   readonly #stopping = new AbortController();
   readonly #directBytesPerSecond: number;
-  #log!: CompleteLog;
+  #log!: Log;
 
   constructor(seed: string) {
     this.#random = new SeededRandom(seed);
@@ -247,7 +247,7 @@ class Play {
    * @param expected `undefined` if the content is unknown: then only the appends that were
    * acknowledged after the last change must be there
    */
-  async #compare(log: CompleteLog, expected: Expected | undefined): Promise<void> {
+  async #compare(log: Log, expected: Expected | undefined): Promise<void> {
     const found = await contentsOf(log);
     if (expected === undefined) {
       const lastChange = this.#calls.findLastIndex(({ change: { kind } }) => kind !== 'append' && kind !== 'other');
@@ -279,7 +279,7 @@ class Play {
   }
 }
 
-async function contentsOf(log: CompleteLog): Promise<[index: number, value: string][]> {
+async function contentsOf(log: Log): Promise<[index: number, value: string][]> {
   const found: [number, string][] = [];
   for await (const { bytes } of log.slices({ from: 'start', maxBytes: 3000 })) {
     for (const batch of batches(bytes)) found.push([indexOf(batch), valuesIn(batch).join()]);

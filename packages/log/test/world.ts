@@ -1,4 +1,4 @@
-import { type CompleteLog, type Log, LogError, type LogPosition, type LogSettings, openLog } from '@commitlog/log';
+import { type Log, LogError, type LogPosition, type LogSettings, openLog } from '@commitlog/log';
 import { batches, indexOf, stampBatch } from '@commitlog/record';
 import { SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
 import { valuesFrom, valuesIn } from '../src/conformance/script.js';
@@ -20,7 +20,7 @@ export class World {
   }
 
   /** Opens the log, by default with small segments. */
-  async open(settings: Partial<LogSettings> = {}): Promise<CompleteLog> {
+  async open(settings: Partial<LogSettings> = {}): Promise<Log> {
     const { files } = this.disk;
     return await openLog({ dir, segmentBytes: smallSegmentBytes, ...settings }, { files, clock: this.clock });
   }
@@ -100,10 +100,7 @@ export function behind(index: number): LogPosition {
 }
 
 /** Returns the first word of every record's value, by default from the start. */
-export async function valuesOf(
-  log: Log,
-  from: Parameters<CompleteLog['read']>[0]['from'] = 'start',
-): Promise<string[]> {
+export async function valuesOf(log: Log, from: Parameters<Log['read']>[0]['from'] = 'start'): Promise<string[]> {
   return await valuesFrom(log, { from });
 }
 

@@ -24,7 +24,7 @@ it('the SDK and a test cluster store long batches without native code', async ()
     import { createTestCluster } from 'commitlog/testing';
 
     const cluster = await createTestCluster({ nodes: 1 });
-    const client = await connect({ servers: cluster.addresses, insecure: true, deadlineMs: 120_000 });
+    const client = await connect({ servers: cluster.addresses, insecure: true, deadline: '120s' });
     const { offset } = await client.append(crypto.getRandomValues(Buffer.alloc(10_000)));
     console.log((await client.get(offset)).value.length);
     await client.close();

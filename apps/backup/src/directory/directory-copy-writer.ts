@@ -1,4 +1,4 @@
-import { type CompleteLog, type LogPosition, openLog, positionAfter, slicesAndDamage } from '@commitlog/log';
+import { type Log, type LogPosition, openLog, positionAfter, slicesAndDamage } from '@commitlog/log';
 import { batchBytesMaxLargest, batches, batchTypes, indexOf, nextOffsetOf, typeOf } from '@commitlog/record';
 import { type CopySummary, isCompactedBackup, summaryOf } from '../compacted-copy.js';
 import type { BackupComponents } from '../components.js';
@@ -20,13 +20,13 @@ export class DirectoryCopyWriter implements CopyWriter {
   readonly isNew: boolean;
   readonly #dir: string;
   readonly #with: Components;
-  #log: CompleteLog;
+  #log: Log;
   #draft: Draft | undefined;
   #isSettled = false;
   #group: Buffer[] = [];
   #groupBytes = 0;
 
-  private constructor(dir: string, log: CompleteLog, draft: Draft | undefined, components: Components) {
+  private constructor(dir: string, log: Log, draft: Draft | undefined, components: Components) {
     this.isNew = draft !== undefined;
     this.#dir = dir;
     this.#log = log;

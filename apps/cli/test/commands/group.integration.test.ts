@@ -62,7 +62,7 @@ it('the command line and the console show a handler that runs very long', async 
   await run('log', 'create', 'stuck', '--replicas', '1');
   await produce('stuck', 'tea');
   await using client = await connect({ servers: environment.COMMITLOG_SERVERS!, insecure: true });
-  const limits = { slowHandlerMs: 1, closeTimeoutMs: 0 };
+  const limits = { slowHandler: '1ms', closeTimeout: '0s' } as const;
   void client
     .consumer({ group: 'stuck', logs: 'stuck', ...limits, on: { error() {} } })
     .run(() => new Promise(() => {}));
@@ -77,7 +77,11 @@ it('the command line and the console show a failing group, and its dead letters'
   await produce('hooks/0', 'refused', 'fine');
   await produce('hooks/1', 'gone');
   await using client = await connect({ servers: environment.COMMITLOG_SERVERS!, insecure: true, codec: text() });
-  const settings = { concurrency: 4, retryMs: { first: 600_000, max: 600_000 }, on: { retry() {}, deadLetter() {} } };
+  const settings = {
+    concurrency: 4,
+    retry: { first: '10min', max: '10min' } as const,
+    on: { retry() {}, deadLetter() {} },
+  };
   void client.consumer({ group: 'hooks', logs: 'hooks', ...settings }).run(({ value }) => {
     if (value !== 'fine') throw value === 'gone' ? giveUp(value) : new Error('no\n\x1b[2J');
   });

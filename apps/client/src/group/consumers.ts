@@ -1,7 +1,7 @@
 import type { LogScope } from '../connection/log-scope.js';
 import { closed } from '../failures.js';
 import type { Codec } from '../public/codec.js';
-import type { Consumer, ConsumerOptions } from '../public/consumer.js';
+import type { Consumer, WorkerSettings } from '../public/consumer.js';
 import { settledOrLate } from '../waiting/settled-or-late.js';
 import { ConnectedWorld } from './connected-world.js';
 import { CursorReading, type CursorReadingInit } from './cursor-reading.js';
@@ -36,7 +36,7 @@ class Consumers {
   }
 
   /** @throws CommitlogError `INVALID_ARGUMENT`, `CLOSED` */
-  open<T>(settings: ConsumerOptions<T>, codec: Codec<T>): Consumer<T> {
+  open<T>(settings: WorkerSettings<T>, codec: Codec<T>): Consumer<T> {
     const checked = checkedSettings(settings, codec);
     if (this.#scope.isClosed) throw closed('the client');
     const consumer: GroupConsumer<T> = new GroupConsumer(checked, this.#shared, () => this.#consumers.delete(consumer));

@@ -3,7 +3,7 @@ import type { Clock, Timer } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { verdictOf } from '../public/verdicts.js';
 
-/** As in `ConsumerSettings`. */
+/** As in `WorkerSettings`. */
 export interface HandlerLimits {
   readonly slowHandlerMs: number;
   readonly handlerTimeoutMs: number | undefined;

@@ -11,7 +11,7 @@ export class Retries {
   /** `dueMs` follows the monotonic clock, so a wrong wall clock matters only in a handover. */
   readonly #all = new Map<number, Retry & { readonly dueMs: number }>();
 
-  /** @param delayMsMax `retryMs.max`, which a deployment may have lowered */
+  /** @param delayMsMax `retry.max`, which a deployment may have lowered */
   constructor(clock: Clock, delayMsMax: number) {
     this.#delayMsMax = delayMsMax;
     this.#clock = clock;

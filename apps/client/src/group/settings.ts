@@ -13,8 +13,8 @@ import type {
   BatchOptions,
   ConsumeFrom,
   ConsumerCallbacks,
-  ConsumerOptions,
   TransformTarget,
+  WorkerSettings,
 } from '../public/consumer.js';
 import { durationSetting, msWithin } from '../public/duration.js';
 import { requireOptions } from '../public/known-options.js';
@@ -60,7 +60,7 @@ const mergedDefault = { maxRecords: 1000, maxBytes: 256 * 1024 };
 const limitsDefault = { maxRecords: 100_000, maxBytes: 16 * mebibyte };
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */
-export function checkedSettings<T>(settings: ConsumerOptions<T>, defaultCodec: Codec<T>): CheckedSettings<T> {
+export function checkedSettings<T>(settings: WorkerSettings<T>, defaultCodec: Codec<T>): CheckedSettings<T> {
   requireSettings(settings, "{ group: 'billing', logs: 'orders/*' }");
   requireOptions('consumer', settings);
   const { group, from = 'start', concurrency = 1, deadLetterLog, on = {}, codec = defaultCodec } = settings;
@@ -79,7 +79,7 @@ export function checkedSettings<T>(settings: ConsumerOptions<T>, defaultCodec: C
   const slowHandlerMs = durationSetting(settings, 'slowHandler', 1) ?? 30_000;
   const handlerTimeoutMs = durationSetting(settings, 'handlerTimeout', 1);
   const closeTimeoutMs = durationSetting(settings, 'closeTimeout', 0);
-  const retryMs = retryMsOf(settings);
+  const retryMs = retryMsOf(settings.retry);
   if (deadLetterLog !== undefined && deadLetterLog !== false && !isLogName(deadLetterLog)) {
     throw invalid(`deadLetterLog: ${logNameProblem(String(deadLetterLog))}`);
   }
@@ -97,7 +97,7 @@ export function checkedSettings<T>(settings: ConsumerOptions<T>, defaultCodec: C
   };
 }
 
-function lanesOf(concurrency: NonNullable<ConsumerOptions<unknown>['concurrency']>): LaneSettings | undefined {
+function lanesOf(concurrency: NonNullable<WorkerSettings<unknown>['concurrency']>): LaneSettings | undefined {
   if (concurrency === 'key') return lanesOf({ by: 'key' });
   if (typeof concurrency === 'number' || !isPlain(concurrency)) {
     requireWithin('concurrency', concurrency, 1, lanesMax);
@@ -112,24 +112,14 @@ function lanesOf(concurrency: NonNullable<ConsumerOptions<unknown>['concurrency'
   return { by: by ?? 'key-or-record', running, unfinished, isShared: shared };
 }
 
-/** Chooses between the two forms as {@link durationSetting} does. */
-function retryMsOf<T>(settings: ConsumerOptions<T>): CheckedSettings<T>['retryMs'] {
-  // oxlint-disable-next-line typescript/no-deprecated -- released programs use this name
-  const { retry, retryMs } = settings;
-  requireAtMostOne(settings, 'retry', 'retryMs');
+function retryMsOf(retry: WorkerSettings<unknown>['retry']): CheckedSettings<unknown>['retryMs'] {
   if (retry !== undefined && !isPlain(retry))
     throw invalid(`retry: expected a value such as { first: '1s', max: '1min' }, got ${inspect(retry)}`);
-  if (retryMs === undefined) {
-    if (retry?.first === undefined && retry?.max === undefined) return retryDefault;
-    const first = retry.first === undefined ? undefined : msWithin('retry.first', retry.first, 1);
-    const max = retry.max === undefined ? undefined : msWithin('retry.max', retry.max, first ?? 1);
-    // A default gives way to the other part, if they would be out of order.
-    return { first: first ?? Math.min(retryDefault.first, max!), max: max ?? Math.max(retryDefault.max, first!) };
-  }
-  if (retryMs === null) throw invalid('retryMs: expected { first, max }, got null');
-  requireWithin('retryMs.first', retryMs.first, 1, 2 ** 31 - 1);
-  requireWithin('retryMs.max', retryMs.max, retryMs.first, 2 ** 31 - 1);
-  return retryMs;
+  if (retry?.first === undefined && retry?.max === undefined) return retryDefault;
+  const first = retry.first === undefined ? undefined : msWithin('retry.first', retry.first, 1);
+  const max = retry.max === undefined ? undefined : msWithin('retry.max', retry.max, first ?? 1);
+  // A default gives way to the other part, if they would be out of order.
+  return { first: first ?? Math.min(retryDefault.first, max!), max: max ?? Math.max(retryDefault.max, first!) };
 }
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */

@@ -16,8 +16,6 @@ export function senderSettingsOf(settings: ProducerSettings): Pick<SenderSetting
   requireOptions('producer', settings);
   const { name } = settings;
   if (name !== undefined) requireName(name);
-  // oxlint-disable-next-line typescript/no-deprecated -- released programs use this name
-  if (settings.settleMs !== undefined) requireOffset('settleMs', settings.settleMs);
   const settleMs = durationSetting(settings, 'settle', 0, Number.MAX_SAFE_INTEGER) ?? 0;
   return { mode: 'stream', isNamed: name !== undefined, settleMs };
 }

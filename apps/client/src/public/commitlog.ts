@@ -1,7 +1,7 @@
 import type { Cluster } from '../cluster/directory.js';
 import type { CommitlogError } from '../errors.js';
 import type { Codec } from './codec.js';
-import type { Consumer, ConsumerOptions } from './consumer.js';
+import type { Consumer, WorkerSettings } from './consumer.js';
 import type { Groups } from './groups.js';
 import type { Logs, PartitionedLogSettings, PartitionHash } from './logs.js';
 import type { PartitionedProducer, Producer, ProducerSettings } from './producer.js';
@@ -185,7 +185,7 @@ export interface Commitlog<T = Uint8Array> {
    *
    * @throws CommitlogError `INVALID_ARGUMENT`, `CLOSED`
    */
-  consumer<U = T>(settings: ConsumerOptions<U>): Consumer<U>;
+  consumer<U = T>(settings: WorkerSettings<U>): Consumer<U>;
 
   /**
    * Loads the current value of each key of a log or a partitioned log into memory, and keeps it up

@@ -7,7 +7,7 @@ import { type BatchPlace, LogRecord, type RecordBatch } from './record.js';
 import type { TransactOutput } from './transactions.js';
 
 /** Settings of {@link Commitlog.consumer}. */
-export interface ConsumerSettings<T> {
+export interface WorkerSettings<T> {
   /**
    * Name of the group: 1 to 128 letters, digits, `-`, `_` and `.`, beginning with a letter or a
    * digit. Consumers of one group share its logs. The first one creates the group.
@@ -32,7 +32,7 @@ export interface ConsumerSettings<T> {
    * run in any order. That is short for `{ running }`, and `'key'` for `{ by: 'key' }`: see
    * {@link Concurrency}.
    */
-  readonly concurrency?: number | 'key';
+  readonly concurrency?: number | 'key' | Concurrency;
   /** Maximum number of running handlers in all logs of this consumer. Default: no limit. */
   readonly maxHandlers?: number;
   /**
@@ -40,8 +40,6 @@ export interface ConsumerSettings<T> {
    * this process. Default: no delay.
    */
   readonly delay?: Duration;
-  /** @deprecated Use `delay`. */
-  readonly delayMs?: number;
   /**
    * Maximum size of records that were read and wait for a handler, in bytes, for all logs together.
    * Each log may have one batch in any case. Default 16 MiB.
@@ -55,29 +53,22 @@ export interface ConsumerSettings<T> {
   readonly maxAttempts?: number;
   /** Time after which `on.error` and `group describe` report a running handler. Default `'30s'`. */
   readonly slowHandler?: Duration;
-  /** @deprecated Use `slowHandler`. */
-  readonly slowHandlerMs?: number;
   /**
    * Time after which a handler counts as failed, such as `'30s'`. Its `signal` is aborted, and the
    * next attempt does not wait for it. Not for `for await`. Default: no limit.
    */
   readonly handlerTimeout?: Duration;
-  /** @deprecated Use `handlerTimeout`. */
-  readonly handlerTimeoutMs?: number;
   /**
    * How long {@link Consumer.close} waits for running handlers, such as `'20s'`. Then their
    * `signal` is aborted, and the next owner gets their records. Default: no limit.
    */
   readonly closeTimeout?: Duration;
-  /** @deprecated Use `closeTimeout`. */
-  readonly closeTimeoutMs?: number;
   /**
    * Delay before the second attempt, and the longest delay. It doubles each time. Jitter takes off
-   * up to half, but never goes below `first`. Default `{ first: '100ms', max: '10s' }`.
+   * up to half, but never goes below `first`. By default, `first` is `'100ms'` or a shorter `max`,
+   * and `max` is `'10s'` or a longer `first`.
    */
-  readonly retry?: { readonly first: Duration; readonly max: Duration };
-  /** @deprecated Use `retry`. */
-  readonly retryMs?: { readonly first: number; readonly max: number };
+  readonly retry?: { readonly first?: Duration; readonly max?: Duration };
   /**
    * Log for records that cannot be processed. Default: `<log>.dead`, which the cluster creates.
    * Another log needs the permission `produce`. `false`: the consumer stops with `HANDLER_FAILED`.
@@ -94,24 +85,6 @@ export interface ConsumerSettings<T> {
    * consumer has ended becomes a process warning.
    */
   readonly on?: ConsumerCallbacks;
-}
-
-/** {@link ConsumerSettings} with the long form of `concurrency`. */
-export interface WorkerSettings<T> extends Omit<ConsumerSettings<T>, 'concurrency'> {
-  /** As {@link ConsumerSettings.concurrency}, or with explicit limits. */
-  readonly concurrency?: number | 'key' | Concurrency;
-}
-
-/**
- * What {@link Commitlog.consumer} accepts. It is a type of its own, because released programs may
- * read both parts of `retry` from their {@link WorkerSettings}.
- */
-export interface ConsumerOptions<T> extends Omit<WorkerSettings<T>, 'retry'> {
-  /**
-   * As {@link ConsumerSettings.retry}, but each part is optional. By default, `first` is `'100ms'`
-   * or a shorter `max`, and `max` is `'10s'` or a longer `first`.
-   */
-  readonly retry?: { readonly first?: Duration; readonly max?: Duration };
 }
 
 /** How the records of one log are processed at the same time. */
@@ -150,11 +123,9 @@ export interface BatchOptions {
   readonly maxBytes?: number;
   /** How long a call that is not full waits for more records, such as `'2s'`. Default: no wait. */
   readonly maxWait?: Duration;
-  /** @deprecated Use `maxWait`. */
-  readonly maxWaitMs?: number;
 }
 
-/** See {@link ConsumerSettings.from}. */
+/** See {@link WorkerSettings.from}. */
 export type ConsumeFrom = 'start' | 'end' | { readonly time: number } | { readonly offset: number };
 
 /** Callbacks of a consumer. */
@@ -236,7 +207,7 @@ export interface Consumer<T> extends AsyncIterable<ConsumedRecord<T>> {
   /**
    * Calls a handler for each record. When it has returned, or its promise has resolved, the record
    * is processed. If it throws, it is called again after a delay; see
-   * {@link ConsumerSettings.maxAttempts}.
+   * {@link WorkerSettings.maxAttempts}.
    */
   run(handler: (record: LogRecord<T>, context: HandlerContext) => unknown): Promise<void>;
 

@@ -1,7 +1,6 @@
 import { inspect } from 'node:util';
 import { clearerUnit, isWithoutUnit, parseQuantity, timeUnits } from '@commitlog/runtime';
 import { invalid } from '../failures.js';
-import { requireAtMostOne, requireWithin } from './options.js';
 
 type Amount = `${number}${'ms' | 's' | 'm' | 'min' | 'h' | 'd' | 'w'}`;
 type AmountInWords = `${number} ${'second' | 'minute' | 'hour' | 'day' | 'week'}${'' | 's'}`;
@@ -42,25 +41,13 @@ export function msWithin(name: string, text: string, minMs: number, maxMs: numbe
   throw invalid(`${name}: expected a duration from ${minMs} to ${maxMs} ms, got ${inspect(text)}, which is ${ms} ms`);
 }
 
-/**
- * Reads a setting that has two forms, such as `delay: '1s'` and `delayMs: 1000`.
- *
- * @returns the duration in ms, or `undefined` if it is not set
- * @throws CommitlogError `INVALID_ARGUMENT`
- */
-export function durationSetting<Settings extends object>(
-  settings: Settings,
-  name: keyof Settings & string,
+/** As {@link msWithin}, for a setting that may be left out. */
+export function durationSetting<Name extends string>(
+  settings: { readonly [Key in Name]?: Duration | undefined },
+  name: Name,
   minMs: number,
   maxMs: number = timerMsMax,
 ): number | undefined {
   const text = settings[name];
-  const ms = (settings as Record<string, unknown>)[`${name}Ms`];
-  requireAtMostOne(settings, name, `${name}Ms`);
-  if (ms === undefined) return text === undefined ? undefined : msWithin(name, text as string, minMs, maxMs);
-  if (typeof ms === 'string' && !isWithoutUnit(ms)) {
-    throw invalid(`${name}Ms: expected a whole number, got ${inspect(ms)}: use \`${name}\` for a duration with a unit`);
-  }
-  requireWithin(`${name}Ms`, ms as number, minMs, maxMs);
-  return ms as number;
+  return text === undefined ? undefined : msWithin(name, text, minMs, maxMs);
 }

@@ -43,8 +43,15 @@ function requireKind(name: string, kind: Exclude<OptionKind, 'value' | OptionTab
 
 function unknownOption(path: string, table: OptionTable, name: string): CommitlogError {
   const names = Object.keys(table).filter((each) => table[each] !== 'hidden');
-  const advice = adviceFor.get(name) ?? nameAdvice(name, names);
+  const advice = adviceFor.get(name) ?? durationAdvice(name, names) ?? nameAdvice(name, names);
   return invalidCall(`${path} has no option ${JSON.stringify(name.slice(0, 64))}: ${advice}`);
+}
+
+/** Other libraries take numbers of milliseconds, under names such as `delayMs`. */
+function durationAdvice(name: string, names: readonly string[]): string | undefined {
+  const duration = names.find((each) => `${each}Ms` === name);
+  if (duration === undefined) return undefined;
+  return `write a duration with a unit, as in ${duration}: ${duration === 'retry' ? "{ first: '1s', max: '1min' }" : "'30s'"}`;
 }
 
 /** Where the nearest name would mislead. */

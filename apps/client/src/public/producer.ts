@@ -15,8 +15,6 @@ export interface ProducerSettings {
    * failure.
    */
   readonly settle?: Duration;
-  /** @deprecated Use `settle`. */
-  readonly settleMs?: number;
 }
 
 /**

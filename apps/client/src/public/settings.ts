@@ -26,8 +26,6 @@ export interface ConnectSettings<T = Uint8Array> {
    * acknowledged, so that a busy cluster only slows it down.
    */
   readonly deadline?: Duration;
-  /** @deprecated Use `deadline`. */
-  readonly deadlineMs?: number;
   /** Connect with the first call. Default false: {@link connect} waits for a server, or throws. */
   readonly lazy?: boolean;
   /**

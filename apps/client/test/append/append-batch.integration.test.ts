@@ -8,7 +8,7 @@ let other: Commitlog<string>;
 
 beforeAll(async () => {
   cluster = await createTestCluster({ nodes: 1 });
-  const settings = { servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 60_000 } as const;
+  const settings = { servers: cluster.addresses, insecure: true, codec: text(), deadline: '60s' } as const;
   [client, other] = await Promise.all([connect(settings), connect(settings)]);
 });
 afterAll(async () => {

@@ -10,7 +10,7 @@ let client: Commitlog<string>;
 
 beforeAll(async () => {
   cluster = await createTestCluster({ nodes: 3 });
-  const settings = { servers: cluster.addresses, insecure: true, deadlineMs: 120_000 };
+  const settings = { servers: cluster.addresses, insecure: true, deadline: '120s' } as const;
   client = await connect({ ...settings, codec: text(), compression: 'lz4' });
 });
 

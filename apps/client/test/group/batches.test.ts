@@ -6,9 +6,9 @@ import {
   type BatchOptions,
   CommitlogError,
   type Consumer,
-  type ConsumerSettings,
   giveUp,
   retryLater,
+  type WorkerSettings,
 } from '../../src/index.js';
 import type { StoredBatch } from '../../src/read/stream.js';
 import { ModelWorld } from './model.js';
@@ -64,7 +64,7 @@ class BatchWorld extends ModelWorld {
     }
   }
 
-  start(options?: BatchOptions, settings: Partial<ConsumerSettings<string>> = {}, handler?: Handler): Consumer<string> {
+  start(options?: BatchOptions, settings: Partial<WorkerSettings<string>> = {}, handler?: Handler): Consumer<string> {
     this.assign('jobs', { cursor: this.cursors.get('jobs') ?? 0 });
     const consumer = this.consumer({ ...settings, on: { retry() {}, deadLetter() {}, ...settings.on } });
     void consumer.runBatches(async (batch, context) => {
@@ -101,9 +101,9 @@ describe('the size of a call', () => {
     expect([world.sizes, world.done]).toEqual([sizes, offsets(batches * length)]);
   });
 
-  test.each(['handlerTimeoutMs', 'slowHandlerMs'])('grows only while calls stay well within %s', async (limit) => {
+  test.each(['handlerTimeout', 'slowHandler'])('grows only while calls stay well within %s', async (limit) => {
     const world = new BatchWorld().store(19);
-    world.start({}, { [limit]: 1000 }, ({ records }) => sleep(100 * records.length, world.clock));
+    world.start({}, { [limit]: '1s' }, ({ records }) => sleep(100 * records.length, world.clock));
     await world.pass(3000);
     expect(world.sizes).toEqual([1, 2, 4, 4, 4, 4]);
   });
@@ -130,7 +130,7 @@ describe('the size of a call', () => {
     expect(world.calls).toEqual([[0, 2], [], [4, 5]]);
   });
 
-  test.each([null, 5, { maxRecords: 0 }, { maxBytes: 1.5 }, { maxWaitMs: -1 }])('is not %j', async (bad) => {
+  test.each([null, 5, { maxRecords: 0 }, { maxBytes: 1.5 }, { maxWait: '-1s' }])('is not %j', async (bad) => {
     const running = new BatchWorld().consumer().runBatches(() => {}, bad as BatchOptions);
     await expect(running).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
   });

@@ -423,7 +423,7 @@ test.each([
   [{ group: 'a/b' }, 'group: expected 1 to 128 letters'],
   [{ logs: [] }, 'logs: expected 1 to 100 names or patterns'],
   [{ logs: 5 as never }, "logs: expected a name, a pattern such as 'orders/*', or a list of them, got 5"],
-  [{ retryMs: null as never }, 'retryMs: expected { first, max }, got null'],
+  [{ retry: null as never }, 'retry: expected a value such as'],
   [{ on: null as never }, 'on: expected an object with callbacks, got null'],
   [{ logs: 'or*ders' }, 'logs: expected a log name'],
   [{ concurrency: 0 }, 'concurrency: expected a whole number from 1 to 1000, got 0'],

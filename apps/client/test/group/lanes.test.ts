@@ -140,10 +140,10 @@ describe.each([1, 5, 'key', { by: 'record', running: 5 }] as const)('with concur
     expect(world.valuesOf('jobs.dead')).toEqual(['0:0']);
   });
 
-  test('delayMs holds a record back, but not close()', async () => {
+  test('delay holds a record back, but not close()', async () => {
     const { world, done, work } = backlog(2);
     // The model has appended all records at the time 1.
-    const settings = { concurrency, delayMs: world.clock.wallMs() + 5000 };
+    const settings = { concurrency, delay: `${world.clock.wallMs() + 5000}ms` } as const;
     await work(4800, settings, () => {});
     expect(done).toEqual([]);
     await work(200, settings, () => {});
@@ -334,7 +334,7 @@ test('fetches the first lane again while all ready ones are too far ahead', asyn
   expect(done).toHaveLength(10_010);
 });
 
-test.each([{}, { handlerTimeoutMs: 5000 }])('each call has its own signal, with %j', async (settings) => {
+test.each([{}, { handlerTimeout: '5s' } as const])('each call has its own signal, with %j', async (settings) => {
   const { work } = backlog(3);
   const signals: AbortSignal[] = [];
   await work(100, { concurrency: 3, closeTimeout: '0ms', ...settings }, ({ offset }, context) => {
@@ -396,7 +396,7 @@ test.each([
   { concurrency: [] },
   { concurrency: { by: 'key', running: 20, unfinished: 10 } },
   { maxHandlers: 0 },
-  { delayMs: '1h' },
+  { delay: 1000 },
 ])('refuses %j', (settings) => {
   expect(() => new ModelWorld().consumer(settings as never)).toThrow(new RegExp(`${Object.keys(settings)}.*expected`));
 });

@@ -1,6 +1,6 @@
 import { partitionOf } from '@commitlog/api/client';
 import { describe, expect, test } from 'vitest';
-import { type CommitlogError, type ConsumerSettings, type Output, text } from '../../src/index.js';
+import { type CommitlogError, type Output, text, type WorkerSettings } from '../../src/index.js';
 import { ModelWorld } from './model.js';
 
 /** A key for each of three partitions. */
@@ -26,7 +26,7 @@ class World extends ModelWorld {
   }
 
   /** A new owner works from offset 0 for a second. */
-  async own(assigned: object = {}, handler = byDigits, settings: Partial<ConsumerSettings<string>> = {}) {
+  async own(assigned: object = {}, handler = byDigits, settings: Partial<WorkerSettings<string>> = {}) {
     this.#epoch += 1;
     this.assign('in', { epoch: this.#epoch });
     Object.assign(this.assigned[0]!, assigned);

@@ -2,7 +2,7 @@ import { deadLetterHeaders, encodeBatch, stampBatch } from '@commitlog/record';
 import { sleep } from '@commitlog/runtime';
 import { describe, expect, test } from 'vitest';
 import { checkedSettings } from '../../src/group/settings.js';
-import { type Consumer, type ConsumerSettings, type HandlerContext, text } from '../../src/index.js';
+import { type Consumer, type HandlerContext, text, type WorkerSettings } from '../../src/index.js';
 import { ModelWorld } from './model.js';
 import { clusterWith } from './virtual-cluster.js';
 
@@ -216,7 +216,7 @@ describe('a record that ends its process', () => {
 });
 
 describe.each(Object.entries(withHandlers))('a handler of %s that never returns', (_name, start) => {
-  function hanging(settings: Partial<ConsumerSettings<string>> = {}) {
+  function hanging(settings: Partial<WorkerSettings<string>> = {}) {
     const cluster = clusterWith(1, 2);
     const { consumer } = cluster.worker(settings);
     const signals: AbortSignal[] = [];
@@ -331,6 +331,6 @@ test('a reset gets a log past a replayed dead letter whose handler never returns
   expect(seen).toEqual(['letter', 'milk']);
 });
 
-test.each(['slowHandlerMs', 'handlerTimeoutMs', 'closeTimeoutMs'])('refuses a negative %s', (name) => {
-  expect(() => checkedSettings({ group: 'g', logs: 'in/*', [name]: -1 }, text())).toThrow(`${name}: expected`);
+test.each(['slowHandler', 'handlerTimeout', 'closeTimeout'])('refuses a negative %s', (name) => {
+  expect(() => checkedSettings({ group: 'g', logs: 'in/*', [name]: '-1s' }, text())).toThrow(`${name}: expected`);
 });

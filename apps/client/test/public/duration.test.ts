@@ -2,11 +2,11 @@ import { expect, it } from 'vitest';
 import { batchSettingsOf, checkedSettings } from '../../src/group/settings.js';
 import { senderSettingsOf } from '../../src/handles/call-options.js';
 import { bytes, connect, retryLater } from '../../src/index.js';
-import type { ConsumerOptions } from '../../src/public/consumer.js';
+import type { WorkerSettings } from '../../src/public/consumer.js';
 import { type Duration, msOf } from '../../src/public/duration.js';
 import { verdictOf } from '../../src/public/verdicts.js';
 
-const checked = (settings: Partial<ConsumerOptions<Uint8Array>>) =>
+const checked = (settings: Partial<WorkerSettings<Uint8Array>>) =>
   checkedSettings({ group: 'billing', logs: 'orders', ...settings }, bytes());
 
 it.each<Duration>(['7d', '1w', '7 days', '6d24h'])('reads %j as the command line does', (text) => {
@@ -24,21 +24,7 @@ it('accepts a unit in each duration of a consumer', () => {
   expect(verdictOf(retryLater({ after: '5min' }))).toEqual({ afterMs: 300_000 });
 });
 
-it('accepts a number under the former name of each duration', () => {
-  const settings = {
-    delayMs: 1,
-    slowHandlerMs: 2,
-    handlerTimeoutMs: 3,
-    closeTimeoutMs: 4,
-    retryMs: { first: 5, max: 6 },
-  };
-  expect(checked(settings)).toMatchObject(settings);
-  const [batches, producer] = [{ maxWaitMs: 7 }, { settleMs: 8 }];
-  expect(batchSettingsOf(batches, checked({}))).toMatchObject(batches);
-  expect(senderSettingsOf(producer)).toMatchObject(producer);
-});
-
-it.each<[NonNullable<ConsumerOptions<unknown>['retry']>, number, number]>([
+it.each<[NonNullable<WorkerSettings<unknown>['retry']>, number, number]>([
   [{ first: '1s' }, 1000, 10_000],
   [{ first: '1min' }, 60_000, 60_000],
   [{ max: '1s' }, 100, 1000],
@@ -55,11 +41,11 @@ it('reads the durations of a producer and a client', async () => {
 it.each([
   [{ delay: '30' }, "delay: expected a duration such as '30d' or '12h', got '30'"],
   [{ delay: 86_400_000 }, "delay: expected a duration such as '30d' or '12h', got 86400000"],
-  [{ delay: '1s', delayMs: 0 }, 'expected either delay or delayMs'],
   [{ retry: { retries: 5 } }, 'retry has no option "retries"'],
   [{ retry: null }, 'retry: expected a value such as'],
   [{ retry: { first: 100 } }, 'retry.first: expected a duration'],
-  [{ delayMs: '1d' }, 'use `delay`'],
+  [{ delayMs: 1000 }, "with a unit, as in delay: '30s'"],
+  [{ retryMs: { first: 1, max: 2 } }, "as in retry: { first: '1s', max: '1min' }"],
   [{ handlerTimeout: '30d' }, 'handlerTimeout: expected a duration from 1 to 2147483647 ms'],
   [{ retry: { first: '2s', max: '1s' } }, 'retry.max: expected a duration from 2000'],
   [{ retry: { first: 100, max: '1s' } }, 'retry.first: expected a duration'],

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { type Commitlog, connect, text } from '../../src/index.js';
 
 const [port] = await freePorts(1);
-const unconnected = { servers: `127.0.0.1:${port}`, insecure: true, lazy: true, deadlineMs: 50 };
+const unconnected = { servers: `127.0.0.1:${port}`, insecure: true, lazy: true, deadline: '50ms' } as const;
 const value = Buffer.from('tea');
 const first = (items: AsyncIterable<unknown>) => items[Symbol.asyncIterator]().next();
 
@@ -151,7 +151,7 @@ test.each<[Call, unknown, string]>([
   ['consumer', { from: { offset: 1, time: 1 } }, 'expected either offset or time'],
   ['connect', { tls: { passphrase: 'a' } }, 'tls has no option "passphrase"'],
   ['connect', { insecure: 'false' }, 'insecure: expected true or false'],
-  ['connect', { deadlineMs: undefined, deadline: 5000 }, 'deadline: expected a duration'],
+  ['connect', { deadline: 5000 }, 'deadline: expected a duration'],
   ['groups.reset', { dryRun: 'true' }, 'dryRun: expected true or false'],
   ['groups.reset', { logs: [] }, 'logs: expected at least one name'],
   ['groups.replay', { logs: [] }, 'logs: expected at least one name'],

@@ -8,7 +8,7 @@ test('a client reads in its zone, unless a leader reports that node as behind', 
   for (const node of ['n2', 'n3']) await cluster.startNode(node, { zone: `zone-${node}` });
   const nodes = [...cluster.agents.values()].map(({ node }) => node);
   await vi.waitUntil(() => nodes.every(({ zones }) => zones.size === 2), { timeout: 60_000 });
-  const settings = { servers: cluster.addresses[0]!, insecure: true, codec: text(), deadlineMs: 60_000 };
+  const settings = { servers: cluster.addresses[0]!, insecure: true, codec: text(), deadline: '60s' } as const;
   await using writer = await connect(settings);
   await writer.append('one');
   const reads = nodes.map(({ log }) => vi.spyOn(log, 'read'));

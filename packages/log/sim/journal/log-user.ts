@@ -1,4 +1,4 @@
-import { type CompleteLog, type LogComponents, LogError, openLog } from '@commitlog/log';
+import { type Log, type LogComponents, LogError, openLog } from '@commitlog/log';
 import { sleep } from '@commitlog/runtime';
 import type { SeededRandom, Sometimes } from '@commitlog/simulation';
 import { Violation } from '@commitlog/simulation/cluster';
@@ -63,7 +63,7 @@ export class LogUser {
     }
   }
 
-  async #open(): Promise<CompleteLog> {
+  async #open(): Promise<Log> {
     const { plan, components } = this.#process;
     const { path, storageId } = this.#known;
     const isNew = this.#known.allowed.length === 0;
@@ -79,7 +79,7 @@ export class LogUser {
     return log;
   }
 
-  async #use(log: CompleteLog): Promise<void> {
+  async #use(log: Log): Promise<void> {
     const { plan, components, sometimes } = this.#process;
     const random = this.#random;
     try {
@@ -102,7 +102,7 @@ export class LogUser {
     this.#synced(0);
   }
 
-  async #append(log: CompleteLog, count = 1 + this.#random.below(3)): Promise<void> {
+  async #append(log: Log, count = 1 + this.#random.below(3)): Promise<void> {
     const { plan, components } = this.#process;
     const random = this.#random;
     const [before = []] = this.#known.allowed;
@@ -121,7 +121,7 @@ export class LogUser {
     for (const append of await Promise.allSettled(appends)) if (append.status === 'rejected') throw append.reason;
   }
 
-  async #truncate(log: CompleteLog): Promise<void> {
+  async #truncate(log: Log): Promise<void> {
     const [before = []] = this.#known.allowed;
     const kept = before.slice(0, Math.max(0, before.length - 1 - this.#random.below(5)));
     this.#allow(before, kept);
@@ -130,13 +130,13 @@ export class LogUser {
     if (kept.length < before.length) this.#synced(kept.length);
   }
 
-  async #rest(log: CompleteLog): Promise<void> {
+  async #rest(log: Log): Promise<void> {
     await log.rest();
     this.#synced(this.#known.allowed[0]!.length);
   }
 
   /** As compaction and cleaning do: new values stand for copies, and a trim removes all others. */
-  async #compact(log: CompleteLog): Promise<void> {
+  async #compact(log: Log): Promise<void> {
     const { length: originals } = this.#known.allowed[0]!;
     if (originals < 2) return;
     await log.seal();
@@ -169,7 +169,7 @@ export class LogUser {
 }
 
 /** @throws Violation if the log has damage, which no fault of this simulation explains */
-export async function valuesOf(log: CompleteLog): Promise<string[]> {
+export async function valuesOf(log: Log): Promise<string[]> {
   const [damage] = log.damage;
   if (damage !== undefined) throw new Violation('acknowledged batches stay', `damage: ${JSON.stringify(damage)}`);
   const slices = async function* (): AsyncGenerator<Buffer> {

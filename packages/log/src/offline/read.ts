@@ -13,8 +13,8 @@ import { type OfflineComponents, whileUnchanged } from './files-of-log.js';
 
 /** A log as {@link readLog} found it. It keeps no files open. */
 export interface ReadOnlyLog {
-  /** The point before the first batch. {@link readLog} always sets it. */
-  readonly start?: LogPosition;
+  /** The point before the first batch. */
+  readonly start: LogPosition;
   /** The point after the last batch. An incomplete write is not part of the log. */
   readonly end: LogPosition;
   /**
@@ -26,11 +26,6 @@ export interface ReadOnlyLog {
    * meanwhile; `io`. Replaced batches may be returned before the error
    */
   slices(options?: { readonly skipsDamage?: boolean }): AsyncGenerator<Buffer, void, undefined>;
-}
-
-/** A {@link ReadOnlyLog} with its start. */
-export interface FoundLog extends ReadOnlyLog {
-  readonly start: LogPosition;
 }
 
 const sliceBytes = 1 << 20;
@@ -47,7 +42,7 @@ const sliceBytes = 1 << 20;
 export async function readLog(
   settings: Pick<LogSettings, 'dir' | 'cluster' | 'log'>,
   components: OfflineComponents,
-): Promise<FoundLog> {
+): Promise<ReadOnlyLog> {
   const { dir, cluster, log } = resolveSettings(settings);
   return await whileUnchanged(dir, components, async ({ directory }) => {
     try {

@@ -1,11 +1,11 @@
-import type { CompleteLog, LogPosition } from '@commitlog/log';
+import type { Log, LogPosition } from '@commitlog/log';
 import { appendTimeOf } from '@commitlog/record';
 import type { ReclaimableEnd } from '../reclaimable.js';
 import { RetainedStart } from '../retention/retained-start.js';
 import type { LogState } from '../state/log-state.js';
 
 export interface BacklogComponents {
-  readonly log: CompleteLog;
+  readonly log: Log;
   readonly state: LogState;
   readonly reclaimableEnd: ReclaimableEnd;
 }
@@ -21,7 +21,7 @@ export interface DueBatches {
 
 /** Finds the batches that are old enough for the archive. An idle log causes no disk operation. */
 export class Backlog {
-  readonly #log: CompleteLog;
+  readonly #log: Log;
   readonly #reclaimableEnd: ReclaimableEnd;
   readonly #retained: RetainedStart;
   #last: DueBatches | undefined;

@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import {
-  type CompleteLog,
   type FollowRequest,
+  type Log,
   LogError,
   type LogPart,
   type LogPosition,
@@ -19,14 +19,14 @@ import { PartSearch, placedBatch, rangeOf, visitEntries } from './part-search.js
 const maxBytesDefault = 1 << 20;
 
 /** The part of `Log` that reads. */
-export type ReadableLog = Pick<CompleteLog, 'start' | 'durable' | 'read' | 'slices' | 'positionAt' | 'sizeOf'> & {
+export type ReadableLog = Pick<Log, 'start' | 'durable' | 'read' | 'slices' | 'positionAt' | 'sizeOf'> & {
   readonly segments: readonly LogPart[];
 };
 
 export interface CarriedBatchesComponents {
   readonly carried: CarriedLogState;
   /** Contains the entries with the batches. */
-  readonly groupLog: Pick<CompleteLog, 'slices'>;
+  readonly groupLog: Pick<Log, 'slices'>;
   /** The index of the last applied entry of the group. */
   readonly applied: Watermark;
   /** Requests known damaged entries from other members. */

@@ -1,4 +1,4 @@
-import type { CompleteLog, LogPosition } from '@commitlog/log';
+import type { Log, LogPosition } from '@commitlog/log';
 import type { Index } from '@commitlog/raft';
 import type { Clock } from '@commitlog/runtime';
 import type { CarriedLogs } from '../carried/carried-logs.js';
@@ -6,7 +6,7 @@ import type { LogState } from '../state/log-state.js';
 import type { Situation } from './cleaning-rules.js';
 
 export interface ErasureComponents {
-  readonly log: Pick<CompleteLog, 'positionAt'>;
+  readonly log: Pick<Log, 'positionAt'>;
   readonly state: Pick<LogState, 'start' | 'applied'>;
   readonly carried: Pick<CarriedLogs, 'lastDropped'>;
   readonly clock: Clock;

@@ -1,4 +1,4 @@
-import type { CompleteLog, LogPart, LogPosition } from '@commitlog/log';
+import type { Log, LogPart, LogPosition } from '@commitlog/log';
 import type { RaftGroup } from '@commitlog/raft';
 import { type Clock, sleep } from '@commitlog/runtime';
 import { overheadBytesOf } from '../entries/carried-batch.js';
@@ -8,7 +8,7 @@ import { copyingMax } from '../storage/carrier-files.js';
 import { copyParts, type LogParts, type PartCopierComponents, paddingBytesFor } from './part-copier.js';
 
 export interface OldestSegmentComponents extends PartCopierComponents {
-  readonly log: CompleteLog;
+  readonly log: Log;
   readonly state: LogState;
   readonly group: Pick<RaftGroup, 'proposeAll' | 'read'>;
   readonly clock: Clock;

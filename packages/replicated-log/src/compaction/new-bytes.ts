@@ -1,9 +1,9 @@
-import { type CompleteLog, LogError } from '@commitlog/log';
+import { type Log, LogError } from '@commitlog/log';
 import type { Index } from '@commitlog/raft';
 import type { LogState } from '../state/log-state.js';
 
 export interface NewBytesComponents {
-  readonly log: Pick<CompleteLog, 'sizeOf' | 'segments'>;
+  readonly log: Pick<Log, 'sizeOf' | 'segments'>;
   readonly state: Pick<LogState, 'start' | 'applied' | 'copiedBytes'>;
 }
 

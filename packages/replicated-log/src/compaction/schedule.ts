@@ -1,4 +1,4 @@
-import type { CompleteLog, LogPosition } from '@commitlog/log';
+import type { Log, LogPosition } from '@commitlog/log';
 import { appendTimeOf, indexOf } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import type { ReclaimableEnd } from '../reclaimable.js';
@@ -16,7 +16,7 @@ export interface ScheduleSettings {
 }
 
 export interface ScheduleComponents {
-  readonly log: Pick<CompleteLog, 'read' | 'sizeOf' | 'segments' | 'positionAt' | 'durable'>;
+  readonly log: Pick<Log, 'read' | 'sizeOf' | 'segments' | 'positionAt' | 'durable'>;
   readonly state: LogState;
   readonly disks: Pick<RunSpace, 'usage' | 'isShortOf'>;
   readonly reclaimableEnd: ReclaimableEnd;

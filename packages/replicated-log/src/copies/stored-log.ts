@@ -1,4 +1,4 @@
-import { type CompleteLog, LogError, type LogPosition, openLog } from '@commitlog/log';
+import { type Log, LogError, type LogPosition, openLog } from '@commitlog/log';
 import { batchBytesMaxLargest, batchTypes, typeOf } from '@commitlog/record';
 import type { Archive } from '../archive/archive-types.js';
 import { CarriedLogs } from '../carried/carried-logs.js';
@@ -90,7 +90,7 @@ interface StateDamage {
 }
 
 export interface StoredState extends StateDamage {
-  readonly log: CompleteLog;
+  readonly log: Log;
   readonly state: LogState;
   readonly carried: CarriedLogs;
   readonly isPartial: boolean;
@@ -191,10 +191,7 @@ function storedHistoryOf({ history, start }: LogState, tail: LogPosition, dir: s
   return { endOffset: start.nextOffset, generation, parts };
 }
 
-export function openStoredLog(
-  { dir, cluster }: StoredMember,
-  { files, clock }: LogStorageComponents,
-): Promise<CompleteLog> {
+export function openStoredLog({ dir, cluster }: StoredMember, { files, clock }: LogStorageComponents): Promise<Log> {
   const settings = { dir: `${dir}/log`, create: false, batchBytesMax: batchBytesMaxLargest };
   return openLog({ ...settings, ...(cluster !== undefined && { cluster }) }, { files, clock });
 }
@@ -217,7 +214,7 @@ export async function openStored(member: StoredMember, components: LogStorageCom
 }
 
 async function savedState(
-  log: CompleteLog,
+  log: Log,
   member: StoredMember,
   { files }: LogStorageComponents,
 ): Promise<{ readonly saved: DerivedState; readonly isStateLost: boolean }> {

@@ -1,9 +1,9 @@
-import type { CompleteLog, RetentionPolicy } from '@commitlog/log';
+import type { Log, RetentionPolicy } from '@commitlog/log';
 import type { Index } from '@commitlog/raft';
 import type { CarriedLogState, CarriedLogs } from '../carried/carried-logs.js';
 
 export interface DueLogsComponents {
-  readonly groupLog: Pick<CompleteLog, 'segments' | 'positionAt'>;
+  readonly groupLog: Pick<Log, 'segments' | 'positionAt'>;
   readonly carried: Pick<CarriedLogs, 'firstNeeded'>;
 }
 

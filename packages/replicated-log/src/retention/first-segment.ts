@@ -1,4 +1,4 @@
-import type { CompleteLog } from '@commitlog/log';
+import type { Log } from '@commitlog/log';
 import type { Index } from '@commitlog/raft';
 import type { Clock } from '@commitlog/runtime';
 import { ReplicatedLogError } from '../errors.js';
@@ -13,7 +13,7 @@ export interface FirstSegmentInit {
 }
 
 export interface FirstSegmentComponents {
-  readonly log: CompleteLog;
+  readonly log: Log;
   readonly state: LogState;
   readonly space: Pick<ReplicaSpace, 'withSpace'>;
   readonly jobs: Pick<Jobs, 'add'>;

@@ -1,11 +1,11 @@
-import type { CompleteLog, LogPosition, RetentionPolicy } from '@commitlog/log';
+import type { Log, LogPosition, RetentionPolicy } from '@commitlog/log';
 import { indexOf } from '@commitlog/record';
 import type { ArchivedObject } from '../archive/archive-types.js';
 import { withinHistory } from '../state/history.js';
 import type { LogState } from '../state/log-state.js';
 
 export interface RetainedArchiveComponents {
-  readonly log: Pick<CompleteLog, 'read' | 'sizeOf' | 'durable'>;
+  readonly log: Pick<Log, 'read' | 'sizeOf' | 'durable'>;
   readonly state: LogState;
   /** The objects of the archive, with the children of its first index if these are known. */
   readonly archivedObjects: () => readonly ArchivedObject[];

@@ -1,4 +1,4 @@
-import { type CompleteLog, LogError, type LogPosition, type RetentionPolicy } from '@commitlog/log';
+import { type Log, LogError, type LogPosition, type RetentionPolicy } from '@commitlog/log';
 import { appendTimeOf, nextOffsetOf } from '@commitlog/record';
 import { NewBytes } from '../compaction/new-bytes.js';
 import { HistoryReader, offsetBeforeTime } from '../read/history-reader.js';
@@ -6,7 +6,7 @@ import { bytesOf, fieldsOf, type History, servedParts, withinHistory } from '../
 import type { LogState } from '../state/log-state.js';
 
 export interface RetainedHistoryComponents {
-  readonly log: Pick<CompleteLog, 'read' | 'sizeOf' | 'segments'>;
+  readonly log: Pick<Log, 'read' | 'sizeOf' | 'segments'>;
   readonly state: LogState;
 }
 

@@ -1,10 +1,4 @@
-import {
-  type CompleteLog,
-  checkRetention,
-  type LogPosition,
-  type RetentionPolicy,
-  retentionStart,
-} from '@commitlog/log';
+import { checkRetention, type Log, type LogPosition, type RetentionPolicy, retentionStart } from '@commitlog/log';
 import type { RaftGroup } from '@commitlog/raft';
 import type { Jobs } from '../housekeeping/housekeeper.js';
 import type { JobHandle, Step } from '../housekeeping/job.js';
@@ -15,7 +9,7 @@ import { RetainedHistory } from './retained-history.js';
 import { RetainedStart } from './retained-start.js';
 
 export interface RetentionComponents extends RetainedArchiveComponents {
-  readonly log: CompleteLog;
+  readonly log: Log;
   readonly state: LogState;
   readonly group: RaftGroup;
   readonly jobs: Jobs;

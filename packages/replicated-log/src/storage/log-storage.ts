@@ -1,9 +1,9 @@
 import type { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
 import {
-  type CompleteLog,
   isNoSpace,
   type Journal,
+  type Log,
   LogError,
   type LogPosition,
   type LogSettings,
@@ -120,7 +120,7 @@ export interface LogStorageComponents extends Pick<BatchFormatComponents, 'isEss
 
 /** What `LogStorage.open` has opened. */
 interface Parts extends Omit<SnapshotsComponents, 'isFull'> {
-  readonly log: CompleteLog;
+  readonly log: Log;
   readonly format: BatchFormat;
   readonly carried: CarriedLogs;
   readonly clock: Clock;
@@ -162,7 +162,7 @@ export class LogStorage implements RaftStorage {
    * The log. Readers may read it up to the committed index, with `throughIndex`. Only this class
    * may change it.
    */
-  readonly log: CompleteLog;
+  readonly log: Log;
   /** The format of this log's entries. */
   readonly format: BatchFormat;
   /**
@@ -249,14 +249,14 @@ export class LogStorage implements RaftStorage {
         : () => state.encode(),
       committedIndex: () => state.applied.index,
     };
-    const open = (): Promise<CompleteLog> =>
+    const open = (): Promise<Log> =>
       openLog(logSettings, { files, clock, journal }).catch(async (error: unknown) => {
         // This may free space for the next attempt, which `reserve.spend` makes.
         if (isNoSpace(error)) await SnapshotFile.removeUnfinished(dir, files);
         throw error;
       });
     // New logs must not use up the reserve of others.
-    const log: CompleteLog = await (isNew ? open() : reserve.spend(open));
+    const log: Log = await (isNew ? open() : reserve.spend(open));
     try {
       if (reserve === shared) await removeIfThere(files, `${dir}/RESERVE`);
       const snapshot = await SnapshotFile.open(dir, files);

@@ -1,4 +1,4 @@
-import type { CompleteLog } from '@commitlog/log';
+import type { Log } from '@commitlog/log';
 import type { Entry } from '@commitlog/raft';
 import { bufferOf, type Clock, type Timer } from '@commitlog/runtime';
 import { segmentSyncOf } from '../entries/entries.js';
@@ -8,12 +8,12 @@ const soonMs = 800;
 
 /** Syncs a log's segment after the entries that must not depend on the journal. */
 export class SegmentSyncs {
-  readonly #log: CompleteLog;
+  readonly #log: Log;
   readonly #clock: Clock;
   readonly #due = new Set<ReturnType<typeof segmentSyncOf>>();
   #timer: Timer | undefined;
 
-  constructor(log: CompleteLog, clock: Clock) {
+  constructor(log: Log, clock: Clock) {
     this.#log = log;
     this.#clock = clock;
   }

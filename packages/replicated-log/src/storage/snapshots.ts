@@ -1,4 +1,4 @@
-import { type CompleteLog, isNoSpace, type Log, LogError, type LogPosition } from '@commitlog/log';
+import { isNoSpace, type Log, LogError, type LogPosition } from '@commitlog/log';
 import { type Index, RaftError, type SnapshotMeta } from '@commitlog/raft';
 import { type DerivedState, decodeState, encodeState, stateFrom } from '../state/derived-state.js';
 import type { LogState } from '../state/log-state.js';
@@ -19,7 +19,7 @@ export interface SnapshotsSettings {
 }
 
 export interface SnapshotsComponents {
-  readonly log: CompleteLog;
+  readonly log: Log;
   readonly state: LogState;
   readonly file: SnapshotFile;
   readonly marks: StateMarks;
@@ -36,7 +36,7 @@ const forgotten = 'the producers, the metadata and a closing from before its sta
 /** Stores the snapshots of a member, and removes the entries that they replace from its log. */
 export class Snapshots {
   #settings: SnapshotsSettings;
-  readonly #log: CompleteLog;
+  readonly #log: Log;
   readonly #state: LogState;
   readonly #file: SnapshotFile;
   readonly #marks: StateMarks;
