@@ -25,7 +25,7 @@ export const shareMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'apps/client/src/group/lanes/lane-processor.ts',
-        find: 'some(({ processor }) => processor.isRunning!(hash))',
+        find: 'some(({ processor }) => processor.lanes!.isRunning(hash))',
         replace: 'some((other) => other !== this.#worker && other.busySinceMs !== undefined)',
       },
     ],

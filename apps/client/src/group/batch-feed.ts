@@ -110,7 +110,7 @@ export class BatchFeed {
   async #idle(): Promise<void> {
     if (this.#hasPassedGap) {
       this.#hasPassedGap = false;
-      await this.#with.processor.passedGap?.();
+      await this.#with.processor.results?.passedGap();
     } else {
       await this.#worker.changed();
       if (this.ahead.first !== undefined) this.#with.onWoken();

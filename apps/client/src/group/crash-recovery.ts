@@ -188,7 +188,7 @@ export class CrashRecovery implements Recovery {
     const isOverdue = gate.isWanted && world.clock.monotonicMs() > (this.#attempt?.untilMs ?? 0);
     if (isOverdue || (isPaused && busySinceMs === undefined)) this.withdraw();
     const isPast = this.#search === undefined ? lag === 0 : cursor >= this.#search.untilOffset;
-    this.#isOver ||= (processor.endSearch?.() ?? isPast) && heldBack === undefined;
+    this.#isOver ||= (processor.lanes?.endSearch() ?? isPast) && heldBack === undefined;
     this.#sentSequence = this.#sequence;
     const aloneOffset = this.#attempt && BigInt(this.#attempt.offset);
     return { sequence: this.#sequence, aloneOffset, isOver: this.#isOver };
@@ -231,7 +231,7 @@ export class CrashRecovery implements Recovery {
     if (worker.isStopping) return;
     if (this.isFatal(view.offset)) {
       const isGivenUp = await this.giveUp(view);
-      if (isGivenUp) processor.gaveUp?.(view.offset);
+      if (isGivenUp) processor.results?.gaveUp(view.offset);
       // A loop may not have acknowledged the records before it.
       if (isGivenUp && worker.cursor >= this.#givenOffset) worker.processed(part.nextOffset);
       return;

@@ -49,7 +49,7 @@ export class JobNotes {
     for (const note of notes) if (!known.has(note.id) || this.#isDelayed(note)) this.#apply(note);
     this.#knownIds = notes.map(({ id }) => id);
     this.#busyLanes = busyLanes.length === 0 ? undefined : new Set(busyLanes.map(Number));
-    for (const lane of wereBusy) if (!this.isBusy(lane)) this.#worker.processor.laneFreed?.(lane);
+    for (const lane of wereBusy) if (!this.isBusy(lane)) this.#worker.processor.lanes?.laneFreed(lane);
   }
 
   finished(offset: number): void {
@@ -87,7 +87,7 @@ export class JobNotes {
     if (kind === 'dead-letter') this.#decisions.set(offset, { id, attempts, error: errorOf(error) });
     if (kind !== 'retry' && retry === undefined) return;
     retries.restore(offset, { ...retry, attempts, dueAtMs: Number(dueAtMs), isPostponed });
-    processor.retryChanged?.(lane, offset);
+    processor.lanes?.retryChanged(lane, offset);
   }
 }
 

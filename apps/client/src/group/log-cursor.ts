@@ -4,7 +4,7 @@ import type { LogWork } from './member.js';
 import type { Gap } from './read-ahead.js';
 
 export interface LogCursorComponents {
-  /** See `Processor.owesWarning`. */
+  /** See `ResultHooks.owesWarning`. */
   readonly owesWarning: (offset: number) => boolean;
   readonly onPassedGap: () => void;
   readonly onSkipped: (count: number) => void;

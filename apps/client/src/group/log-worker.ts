@@ -136,7 +136,7 @@ export class LogWorker implements LogWork {
     this.contexts = new HandlerContexts(assigned);
     const { world, reading, replay, limits, handlerLimit, processorOf } = components;
     this.position = new LogCursor(assigned, {
-      owesWarning: (offset) => this.processor.owesWarning?.(offset) === true,
+      owesWarning: (offset) => this.processor.results?.owesWarning(offset) === true,
       onPassedGap: () => this.feed.passedGap(),
       onSkipped: (count) => {
         // The next owner reports them.
@@ -355,7 +355,7 @@ export class LogWorker implements LogWork {
   /** The offset that the program sees. A replay counts the offsets of the dead-letter log. */
   originOf(offset: number): number {
     const { replay } = this.#with;
-    return replay === undefined ? offset : (this.processor.originOf?.(offset) ?? replay.originOf(offset));
+    return replay === undefined ? offset : (this.processor.lanes?.originOf(offset) ?? replay.originOf(offset));
   }
 
   /** All records before `offset` are processed. */
@@ -420,7 +420,7 @@ export class LogWorker implements LogWork {
   renewed(): void {
     if (!this.#isLost) this.contexts.renew();
     this.feed.ahead.confirmed();
-    this.processor.renewed?.();
+    this.processor.lanes?.renewed();
     if (this.#resetMs !== undefined) this.#passHangingPartners(this.#resetMs);
     this.#changes.notify();
   }
@@ -455,7 +455,7 @@ export class LogWorker implements LogWork {
     const { count } = this.#calls;
     const isBound = this.#isLost || this.#isDeleted || this.#seek.isRequested || this.recovery?.isAlone;
     if (isBound || count === 0 || count > countMax) return undefined;
-    const jobs = this.processor.keepJobs?.(count);
+    const jobs = this.processor.lanes?.keepJobs(count);
     this.kept = jobs && new KeptJobs(this.assigned, jobs, this.#with.syncSoon);
     return this.kept;
   }
@@ -504,10 +504,11 @@ export class LogWorker implements LogWork {
   // The position, and the reports to the coordinator.
 
   report(room: CallRoom): LogReport {
-    const begunOffset = Math.max(this.processor.begunOffset ?? 0, this.cursor);
+    const { lanes, results } = this.processor;
+    const begunOffset = Math.max(results?.begunOffset ?? 0, this.cursor);
     const { cursor } = this.heldBack ?? this;
     const recovery = this.recovery?.report(this.processor);
-    const progress = this.#hasLanes ? this.processor.progress!() : this.retries.progressFrom(this.cursor);
+    const progress = lanes === undefined ? this.retries.progressFrom(this.cursor) : lanes.progress();
     const isNeeded = this.#isOver || this.kept !== undefined || this.retries.size > 0 || recovery?.isOver === false;
     return {
       slowHandler: this.slowHandler ?? this.processor.heldUpBy?.(),
@@ -562,12 +563,12 @@ export class LogWorker implements LogWork {
 
   /** Number of records that are left to process, by the last response. */
   get #unfinishedCount(): number {
-    const { front = this.cursor, lanes = [] } = this.processor.progress?.() ?? {};
+    const { front = this.cursor, lanes = [] } = this.processor.lanes?.progress() ?? {};
     const unread = this.position.ownOf(Math.max(0, (this.endOffset ?? 0) - front));
     return lanes.reduce((sum, { count = 1 }) => sum + count, unread);
   }
 
   get #hasLanes(): boolean {
-    return this.processor.progress !== undefined;
+    return this.processor.lanes !== undefined;
   }
 }

@@ -10,7 +10,7 @@ import { encodeRecord, type LogRecord, type Tombstone, tombstoneOf } from '../pu
 import { decode, wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
 import type { LogWorker } from './log-worker.js';
-import type { Processor } from './processor.js';
+import type { Processor, ResultHooks } from './processor.js';
 import type { StepWriter } from './step-writer.js';
 import { type Handled, type Step, type StepOutcome, type StepOutput, Steps, type StepsComponents } from './steps.js';
 import type { Result } from './written-results.js';
@@ -29,7 +29,8 @@ export interface TransformProcessorComponents extends StepsComponents {
 const stepMax = { records: Number.POSITIVE_INFINITY, bytes: 900 * 1024 } as const;
 
 /** Writes the results of a handler to another log. */
-export class TransformProcessor<T, U> implements Processor {
+export class TransformProcessor<T, U> implements Processor, ResultHooks {
+  readonly results: ResultHooks = this;
   readonly #init: TransformProcessorInit<T, U>;
   readonly #worker: LogWorker;
   readonly #with: TransformProcessorComponents;

@@ -6,7 +6,7 @@ import type { StoredBatch } from '../../read/stream.js';
 import { Changes } from '../../waiting/changes.js';
 import type { LogWorker } from '../log-worker.js';
 import { Outage } from '../outage.js';
-import type { Processor } from '../processor.js';
+import type { LaneHooks, Processor } from '../processor.js';
 import type { AttemptOutcome, RecordAttempt } from '../record-attempt.js';
 import type { Lane } from './lane.js';
 import { LaneSearch } from './lane-search.js';
@@ -33,7 +33,8 @@ interface Input {
  * lanes take turns with each other. While others have work, they get at most every second start
  * and about half of the running handlers, because their handlers may be slow.
  */
-export class LaneProcessor implements Processor {
+export class LaneProcessor implements Processor, LaneHooks {
+  readonly lanes: LaneHooks = this;
   readonly #settings: LaneSettings;
   readonly #worker: LogWorker;
   readonly #with: LaneProcessorComponents;
@@ -148,11 +149,12 @@ export class LaneProcessor implements Processor {
     const { notes, partners } = this.#worker;
     if (notes.isBusy(hash)) return true;
     if (partners.workers.size === 1 || !isKeyLane(this.#settings.by, hash)) return false;
-    return [...partners.workers].some(({ processor }) => processor.isRunning!(hash));
+    return [...partners.workers].some(({ processor }) => processor.lanes!.isRunning(hash));
   }
 
   #freeForPartners({ hash }: Lane): void {
-    for (const { processor } of this.#worker.partners.workers) if (processor !== this) processor.laneFreed!(hash);
+    const { workers } = this.#worker.partners;
+    for (const { processor } of workers) if (processor !== this) processor.lanes!.laneFreed(hash);
   }
 
   #freeze(): void {
