@@ -1,3 +1,4 @@
+import type { groupsV1 } from '@commitlog/api/client';
 import {
   batchBytesMaxLargest,
   deadLetterHeaders,
@@ -15,9 +16,30 @@ import type { FailedRecord } from '../public/consumer.js';
 import { verdictOf } from '../public/verdicts.js';
 import { describeThrown } from '../thrown.js';
 import type { ConsumerEvents } from './consumer-events.js';
+import type { KeptJobs } from './kept-jobs.js';
 import { searchLetters } from './letter-search.js';
-import type { LogWorker } from './log-worker.js';
+import type { LettersAhead } from './letters-ahead.js';
+import type { LogStatus } from './log-status.js';
+import type { Processor } from './processor.js';
+import type { Retries } from './retries.js';
 import type { GroupWorld } from './world.js';
+
+/** What retries and dead letters need of their `LogWorker`. */
+export interface AttemptsWorker {
+  readonly assigned: groupsV1.AssignedLog;
+  readonly cursor: number;
+  readonly isEnding: boolean;
+  readonly isStopping: boolean;
+  readonly kept: KeptJobs | undefined;
+  readonly letters: LettersAhead;
+  readonly processor: Pick<Processor, 'firstAttemptFailed'>;
+  readonly retries: Retries;
+  readonly status: LogStatus;
+  mayWriteLetter(): Promise<boolean>;
+  originOf(offset: number): number;
+  pause(delayMs: number): Promise<void>;
+  touch(): void;
+}
 
 export interface AttemptsInit {
   readonly group: string;
@@ -85,7 +107,7 @@ export class Attempts {
    *
    * @returns the failure if it was the last attempt
    */
-  failed(worker: LogWorker, { offset, error, signal }: Failure): FailedRecord | undefined {
+  failed(worker: AttemptsWorker, { offset, error, signal }: Failure): FailedRecord | undefined {
     const { world, events } = this.#with;
     const { retries } = worker;
     const { log } = worker.assigned;
@@ -114,7 +136,7 @@ export class Attempts {
   }
 
   /** Tells the program and `group describe` of a failure after which the record runs again. */
-  reportRetry(worker: LogWorker, failure: FailedRecord, delayMs: number): void {
+  reportRetry(worker: AttemptsWorker, failure: FailedRecord, delayMs: number): void {
     const failed = { ...failure, offset: worker.originOf(failure.offset) };
     worker.status.failed(failed, { retryOffset: failure.offset });
     this.#with.events.retry(failed, delayMs);
@@ -129,7 +151,7 @@ export class Attempts {
   }
 
   /** Asks for the letters after the cursor, until it has them or the log ends. Never rejects. */
-  async findLetters(worker: LogWorker): Promise<void> {
+  async findLetters(worker: AttemptsWorker): Promise<void> {
     const { group, memberId } = this.#init;
     const { letters, assigned } = worker;
     const { log, logId, epoch } = assigned;
@@ -172,7 +194,7 @@ export class Attempts {
    *
    * @returns false if the record is still to be processed, because the consumer or its log ends
    */
-  async giveUp(worker: LogWorker, view: RecordView, last: FailedRecord): Promise<boolean> {
+  async giveUp(worker: AttemptsWorker, view: RecordView, last: FailedRecord): Promise<boolean> {
     if (worker.letters.has(view)) return true;
     const failed = { ...last, offset: worker.originOf(view.offset) };
     const { deadLetterLog } = this.#init;
@@ -199,7 +221,7 @@ export class Attempts {
 
   /** Tries until the letter is written. @returns false if the consumer or its log ends first */
   async #writeLetter(
-    worker: LogWorker,
+    worker: AttemptsWorker,
     view: RecordView,
     failed: FailedRecord,
     deadLetterLog: string | undefined,
@@ -241,7 +263,7 @@ export class Attempts {
     return false;
   }
 
-  async #append(worker: LogWorker, offset: number, letter: RecordInput): Promise<void> {
+  async #append(worker: AttemptsWorker, offset: number, letter: RecordInput): Promise<void> {
     const { group, memberId } = this.#init;
     const { logId, epoch } = worker.assigned;
     let batch: Buffer;

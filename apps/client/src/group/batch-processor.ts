@@ -6,9 +6,18 @@ import type { RecordBatch } from '../public/record.js';
 import { decode, wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
 import type { Attempts, Failure } from './attempts.js';
+import type { BatchFeed } from './batch-feed.js';
 import { BatchQueue, type BatchSize, type QueuedRecord } from './batch-queue.js';
-import type { LogWorker } from './log-worker.js';
+import type { LogCursor } from './log-cursor.js';
 import type { Processor } from './processor.js';
+import type { CallingWorker } from './record-attempt.js';
+
+/** What a `BatchProcessor` needs of its `LogWorker`. */
+interface BatchWorker extends CallingWorker {
+  readonly feed: Pick<BatchFeed, 'hasNextBatchBy'>;
+  readonly position: LogCursor;
+  processed(offset: number): void;
+}
 
 /** The options of `runBatches`, checked and complete. */
 export interface BatchSettings extends BatchSize {
@@ -42,7 +51,7 @@ const cappedCalls = 1000;
  */
 export class BatchProcessor<T> implements Processor {
   readonly #init: BatchProcessorInit<T>;
-  readonly #worker: LogWorker;
+  readonly #worker: BatchWorker;
   readonly #with: BatchProcessorComponents;
   readonly #queue: BatchQueue<T>;
   /** The records before this offset get a call each. */
@@ -52,7 +61,7 @@ export class BatchProcessor<T> implements Processor {
   /** The handler seems to refuse larger calls. */
   #cap = { records: 0, callsLeft: 0 };
 
-  constructor(init: BatchProcessorInit<T>, worker: LogWorker, components: BatchProcessorComponents) {
+  constructor(init: BatchProcessorInit<T>, worker: BatchWorker, components: BatchProcessorComponents) {
     this.#init = init;
     this.#worker = worker;
     this.#with = components;

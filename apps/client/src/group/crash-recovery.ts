@@ -3,11 +3,27 @@ import type { RecordView } from '@commitlog/record';
 import type { Timer } from '@commitlog/runtime';
 import { wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
-import type { Attempts } from './attempts.js';
-import type { HandlerGate } from './handler-gate.js';
-import type { LogWorker, Recovery, Stage } from './log-worker.js';
+import type { Attempts, AttemptsWorker } from './attempts.js';
+import type { GatedLog, HandlerGate } from './handler-gate.js';
+import type { LogWork } from './member.js';
 import type { Processor } from './processor.js';
 import type { GroupWorld } from './world.js';
+
+/** What the search needs of its `LogWorker`. */
+interface RecoveringWorker extends AttemptsWorker, GatedLog {
+  readonly heldBack: LogWork['heldBack'];
+  readonly isPaused: boolean;
+  readonly lag: number | undefined;
+  changed(): Promise<void>;
+  opened(): Promise<boolean>;
+  processed(offset: number): void;
+}
+
+/** How many records are suspected of ending a process, and after how many their owner saves. */
+interface Stage {
+  readonly suspected: number;
+  readonly step: number;
+}
 
 export interface CrashRecoveryComponents {
   readonly world: Pick<GroupWorld, 'clock' | 'random'>;
@@ -46,8 +62,8 @@ const turnMsMax = 20;
  * run alone in the process, after the cluster has stored their attempt. Only a death in such an
  * attempt counts against a record.
  */
-export class CrashRecovery implements Recovery {
-  readonly #worker: LogWorker;
+export class CrashRecovery {
+  readonly #worker: RecoveringWorker;
   readonly #with: CrashRecoveryComponents;
   readonly #losses: number;
   /** Known with the first record. `endOffset` is the end of the log at that time. */
@@ -67,7 +83,7 @@ export class CrashRecovery implements Recovery {
   #savedSequence = 0;
   #isOver = false;
 
-  constructor(worker: LogWorker, components: CrashRecoveryComponents) {
+  constructor(worker: RecoveringWorker, components: CrashRecoveryComponents) {
     this.#worker = worker;
     this.#with = components;
     this.#losses = worker.assigned.losses ?? 0;

@@ -13,8 +13,7 @@ import {
 } from '@commitlog/record';
 import { CommitlogError } from '../errors.js';
 import { refusesRecords } from '../failures.js';
-import type { LogWorker } from './log-worker.js';
-import { callOutput, type OutputCall, type OutputComponents } from './output-calls.js';
+import { callOutput, type OutputCall, type OutputComponents, type OutputWorker } from './output-calls.js';
 import type { GroupProducer } from './world.js';
 
 export interface GroupOutputInit {
@@ -54,7 +53,7 @@ interface Attempt {
  */
 export class GroupOutput {
   readonly #init: GroupOutputInit;
-  readonly #worker: LogWorker;
+  readonly #worker: OutputWorker;
   readonly #with: OutputComponents;
   #producer: GroupProducer | undefined;
   /** Offset of the producer's last record in the output log. */
@@ -62,7 +61,7 @@ export class GroupOutput {
   /** The source header of that record. */
   #source: RecordHeader | undefined;
 
-  constructor(init: GroupOutputInit, worker: LogWorker, components: OutputComponents) {
+  constructor(init: GroupOutputInit, worker: OutputWorker, components: OutputComponents) {
     this.#init = init;
     this.#worker = worker;
     this.#with = components;

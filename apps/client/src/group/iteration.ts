@@ -8,9 +8,10 @@ import type { LogRecord } from '../public/record.js';
 import { wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
 import { Changes } from '../waiting/changes.js';
-import type { Attempts } from './attempts.js';
+import type { Attempts, AttemptsWorker } from './attempts.js';
 import type { HandlerCall } from './handler-calls.js';
-import { type LogWorker, sliceMs } from './log-worker.js';
+import type { HandlerContexts } from './handler-contexts.js';
+import { sliceMs } from './log-worker.js';
 import type { Processor } from './processor.js';
 
 interface IterationComponents {
@@ -19,6 +20,18 @@ interface IterationComponents {
   readonly close: () => Promise<void>;
   /** An `ack()` has come after the consumer gave up its log. */
   readonly onLateAck: (error: CommitlogError) => void;
+}
+
+/** What a loop needs of each `LogWorker`. */
+interface IterationWorker extends AttemptsWorker {
+  readonly contexts: HandlerContexts;
+  readonly isOver: boolean;
+  readonly isReady: boolean;
+  readonly slowHandler: groupsV1.SlowHandler | undefined;
+  beginCall(offset: number): HandlerCall;
+  changed(): Promise<void>;
+  endCall(call: HandlerCall): void;
+  processed(offset: number): void;
 }
 
 /** Gives the records of all logs of a consumer to one loop. */
@@ -42,7 +55,7 @@ export class RecordIteration<T> implements AsyncIterator<ConsumedRecord<T>, unde
     this.#onLateAck = onLateAck;
   }
 
-  processorOf(worker: LogWorker, attempts: Attempts): Processor {
+  processorOf(worker: IterationWorker, attempts: Attempts): Processor {
     return new IterationProcessor(this.#codec, worker, attempts, {
       ready: (processor) => {
         this.#ready.add(processor);
@@ -127,7 +140,7 @@ interface SharedLoop<T> {
 /** Holds the batch of one log while a loop takes its records. */
 class IterationProcessor<T> implements Processor {
   readonly #codec: Codec<T>;
-  readonly #worker: LogWorker;
+  readonly #worker: IterationWorker;
   readonly #owner: RecordOwner;
   readonly #attempts: Attempts;
   readonly #loop: SharedLoop<T>;
@@ -151,7 +164,7 @@ class IterationProcessor<T> implements Processor {
   /** A record that the loop does not get: it cannot be decoded, or is a dead letter already. */
   #withheld: { readonly view: RecordView; readonly error: unknown } | undefined;
 
-  constructor(codec: Codec<T>, worker: LogWorker, attempts: Attempts, loop: SharedLoop<T>) {
+  constructor(codec: Codec<T>, worker: IterationWorker, attempts: Attempts, loop: SharedLoop<T>) {
     this.#codec = codec;
     this.#worker = worker;
     this.#owner = {

@@ -1,11 +1,10 @@
 import type { groupsV1, WaitReason } from '@commitlog/api/client';
-import type { RecordView } from '@commitlog/record';
 import { sleep, type Timer } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import type { HandlerContext } from '../public/handler.js';
-import type { StoredBatch } from '../read/stream.js';
 import { Changes } from '../waiting/changes.js';
 import { BatchFeed } from './batch-feed.js';
+import type { CrashRecovery } from './crash-recovery.js';
 import { type HandlerCall, HandlerCalls, type HandlerLimits } from './handler-calls.js';
 import { HandlerContexts } from './handler-contexts.js';
 import { gateOf, type HandlerGate } from './handler-gate.js';
@@ -23,29 +22,6 @@ import { ReadAhead, type ReadAheadComponents } from './read-ahead.js';
 import type { ReplayReading } from './replay-reading.js';
 import { Retries } from './retries.js';
 import type { GroupWorld } from './world.js';
-
-/** How many records are suspected of ending a process, and after how many their owner saves. */
-export interface Stage {
-  readonly suspected: number;
-  readonly step: number;
-}
-
-/** The search for a record that ends processes. `CrashRecovery` describes each method. */
-export interface Recovery {
-  readonly isAlone: boolean;
-  readonly stage: Stage;
-  process(batch: StoredBatch, processor: Processor): Promise<void>;
-  deathsAt(offset: number): number;
-  isFatal(offset: number): boolean;
-  giveUp(view: RecordView): Promise<boolean>;
-  runAlone<T>(offset: number, run: () => Promise<T>): Promise<T>;
-  save(): Promise<void>;
-  isolate(): Promise<void>;
-  withdraw(): void;
-  release(): void;
-  report(processor: Processor): groupsV1.Recovery;
-  saved(): void;
-}
 
 /** All workers that a consumer has for one log: see `LogWorkers`. */
 export interface Partners {
@@ -69,7 +45,7 @@ export interface LogWorkerComponents extends ProgressSavesComponents {
   /** Until when handlers may start. */
   readonly member: { readonly leaseEndMs: number };
   readonly processorOf: (worker: LogWorker) => Processor;
-  readonly recoveryOf: (worker: LogWorker, gate: HandlerGate) => Recovery;
+  readonly recoveryOf: (worker: LogWorker, gate: HandlerGate) => CrashRecovery;
   readonly onSkipped: (count: number) => void;
   /** A handler runs very long, or was abandoned. */
   readonly onError: (error: CommitlogError) => void;
@@ -91,6 +67,8 @@ export const sliceMs = 50;
  * handler, because the lease, a pause, a seek or a limit may forbid that. The member tells the
  * worker what becomes of the log, and sends its reports to the coordinator.
  *
+ * Each part declares the members that it uses as an interface of its own, such as `FedWorker`.
+ *
  * Anything that may end a wait notifies `#changes`, and each wait then checks its own condition.
  */
 export class LogWorker implements LogWork {
@@ -108,7 +86,7 @@ export class LogWorker implements LogWork {
   /** Set when the log was released while handlers still ran. */
   kept: KeptJobs | undefined;
   /** Only if owners of the log were lost. */
-  readonly recovery: Recovery | undefined;
+  readonly recovery: CrashRecovery | undefined;
   readonly #with: LogWorkerComponents;
   readonly #changes = new Changes();
   readonly #running: Promise<void>;

@@ -1,9 +1,17 @@
+import type { groupsV1 } from '@commitlog/api/client';
 import { Backoff, sleep, type TaskLimit } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { isFinal } from '../failures.js';
 import { settledOrLate } from '../waiting/settled-or-late.js';
-import type { LogWorker } from './log-worker.js';
 import type { GroupWorld } from './world.js';
+
+/** What the output of `transform` needs of its `LogWorker`. */
+export interface OutputWorker {
+  readonly assigned: groupsV1.AssignedLog;
+  readonly isEnding: boolean;
+  originOf(offset: number): number;
+  owned(): Promise<boolean>;
+}
 
 /** Each kind has its own limit, so that results do not wait behind the openings of other logs. */
 export type OutputCall = 'open' | 'append';
@@ -27,7 +35,7 @@ const countedMs = 1000;
  */
 export async function callOutput<R>(
   { log, kind }: { readonly log: string; readonly kind: OutputCall },
-  worker: Pick<LogWorker, 'owned' | 'isEnding'>,
+  worker: Pick<OutputWorker, 'owned' | 'isEnding'>,
   { world, calls, onError, fail }: OutputComponents,
   call: () => Promise<R | undefined>,
 ): Promise<R | undefined> {

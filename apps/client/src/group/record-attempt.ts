@@ -1,8 +1,29 @@
 import type { RecordView } from '@commitlog/record';
 import type { HandlerContext } from '../public/handler.js';
 import type { BatchPlace } from '../public/record.js';
-import type { Attempts } from './attempts.js';
-import type { LogWorker } from './log-worker.js';
+import type { Attempts, AttemptsWorker } from './attempts.js';
+import type { HandlerContexts } from './handler-contexts.js';
+import type { JobNotes } from './job-notes.js';
+import type { ProgressSaves } from './progress-saves.js';
+
+/** What the repetition of an attempt needs of its `LogWorker`. */
+export interface RetryingWorker {
+  readonly isOpen: boolean;
+  beforeRetry(offset: number): Promise<void>;
+  opened(): Promise<boolean>;
+}
+
+/** What the calls of a handler need of their `LogWorker`. */
+export interface CallingWorker extends AttemptsWorker, RetryingWorker {
+  readonly contexts: HandlerContexts;
+  readonly notes: JobNotes;
+  readonly saves: ProgressSaves;
+  call<I, R>(
+    offset: number,
+    handler: (input: I, context: HandlerContext) => R | PromiseLike<R>,
+    input: I,
+  ): R | Promise<R>;
+}
 
 /** The handler of `Consumer.run` or `Consumer.transform`. */
 export interface RecordHandler<R, V = unknown> {
@@ -21,7 +42,7 @@ export type RecordAttempt = (view: RecordView, place: BatchPlace) => AttemptOutc
 /** Makes single attempts. They return no promise if the handler returns none, which is faster. */
 export function recordAttemptOf<R, V>(
   { decode, handler, onResult }: RecordHandler<R, V>,
-  worker: LogWorker,
+  worker: CallingWorker,
   attempts: Attempts,
 ): RecordAttempt {
   const giveUp = async (...last: Parameters<Attempts['giveUp']>): Promise<AttemptOutcome> =>
@@ -66,7 +87,7 @@ export function recordAttemptOf<R, V>(
  * Repeats an attempt until its record is finished, while the later records of the log wait. The
  * outcome is `unfinished` only if no handler may start any more.
  */
-export function untilFinished(attempt: RecordAttempt, worker: LogWorker): RecordAttempt {
+export function untilFinished(attempt: RecordAttempt, worker: RetryingWorker): RecordAttempt {
   const repeat = async (view: RecordView, place: BatchPlace): Promise<AttemptOutcome> => {
     let outcome: AttemptOutcome = 'unfinished';
     while (outcome === 'unfinished') {

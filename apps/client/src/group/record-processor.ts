@@ -1,15 +1,19 @@
 import { wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
-import type { LogWorker } from './log-worker.js';
 import type { Processor } from './processor.js';
-import { type RecordAttempt, untilFinished } from './record-attempt.js';
+import { type RecordAttempt, type RetryingWorker, untilFinished } from './record-attempt.js';
+
+/** What a `RecordProcessor` needs of its `LogWorker`. */
+interface RecordWorker extends RetryingWorker {
+  processed(offset: number): void;
+}
 
 /** Gives the records of a log to a handler one by one, in order. */
 export class RecordProcessor implements Processor {
-  readonly #worker: LogWorker;
+  readonly #worker: RecordWorker;
   readonly #finish: RecordAttempt;
 
-  constructor(worker: LogWorker, attempt: RecordAttempt) {
+  constructor(worker: RecordWorker, attempt: RecordAttempt) {
     this.#worker = worker;
     this.#finish = untilFinished(attempt, worker);
   }

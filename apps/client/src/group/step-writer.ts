@@ -6,8 +6,7 @@ import { expectedRefusalOf } from '../append/record-refusal.js';
 import { CommitlogError } from '../errors.js';
 import { localCopyOf } from '../public/record.js';
 import { GroupOutput } from './group-output.js';
-import type { LogWorker } from './log-worker.js';
-import { callOutput, type OutputComponents } from './output-calls.js';
+import { callOutput, type OutputComponents, type OutputWorker } from './output-calls.js';
 import type { OutputFinder, WantedCount } from './output-finder.js';
 import { checksumOf, type HandledRange, type InputRange, StepHistory } from './step-history.js';
 import type { StepOutcome } from './steps.js';
@@ -46,7 +45,7 @@ const lettersMax = 100;
  */
 export class StepWriter {
   readonly #init: StepWriterInit;
-  readonly #worker: LogWorker;
+  readonly #worker: OutputWorker;
   readonly #with: StepWriterComponents;
   /** The partitions that were taken over from the former owner. */
   readonly #outputs = new Map<number, GroupOutput>();
@@ -57,7 +56,7 @@ export class StepWriter {
   /** Dead letters for which a survey may still find results, with the offsets in their source. */
   readonly #letters = new Map<number, number>();
 
-  constructor(init: StepWriterInit, worker: LogWorker, components: StepWriterComponents) {
+  constructor(init: StepWriterInit, worker: OutputWorker, components: StepWriterComponents) {
     this.#init = init;
     this.#worker = worker;
     this.#with = components;

@@ -13,9 +13,8 @@ import type { LogRecord } from '../public/record.js';
 import type { StoredBatch } from '../read/stream.js';
 import { Changes } from '../waiting/changes.js';
 import type { Attempts } from './attempts.js';
-import type { LogWorker } from './log-worker.js';
 import { Outage } from './outage.js';
-import { type RecordHandler, recordAttemptOf, untilFinished } from './record-attempt.js';
+import { type CallingWorker, type RecordHandler, recordAttemptOf, untilFinished } from './record-attempt.js';
 import type { HandledRange } from './step-history.js';
 
 /** An input record, and what its handler has returned. */
@@ -46,6 +45,12 @@ export interface StepOutput<R> {
   gaveUp?(refused: Handled<R>): void;
 }
 
+/** What the steps need of their `LogWorker`. */
+export interface StepsWorker extends CallingWorker {
+  changed(): Promise<void>;
+  processed(offset: number): void;
+}
+
 export interface StepsComponents {
   readonly attempts: Attempts;
   readonly clock: Clock;
@@ -73,7 +78,7 @@ export class Steps<R> {
   /** The input offset after the last step that has begun. */
   begunOffset = 0;
   readonly #output: StepOutput<R>;
-  readonly #worker: LogWorker;
+  readonly #worker: StepsWorker;
   readonly #with: StepsComponents;
   readonly #changes = new Changes();
   readonly #outage: Outage;
@@ -84,7 +89,7 @@ export class Steps<R> {
   /** Set when a step was given up, so that no later one may move the cursor. */
   #end: 'final' | 'until a seek' | undefined;
 
-  constructor(output: StepOutput<R>, worker: LogWorker, components: StepsComponents) {
+  constructor(output: StepOutput<R>, worker: StepsWorker, components: StepsComponents) {
     this.#output = output;
     this.#worker = worker;
     this.#with = components;

@@ -9,10 +9,22 @@ import type { TransactOutput } from '../public/transactions.js';
 import { decode, wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
 import type { EncodedPart } from '../transaction/routed-parts.js';
-import type { LogWorker } from './log-worker.js';
 import type { Processor } from './processor.js';
-import { type Step, type StepOutcome, type StepOutput, Steps, type StepsComponents } from './steps.js';
+import {
+  type Step,
+  type StepOutcome,
+  type StepOutput,
+  Steps,
+  type StepsComponents,
+  type StepsWorker,
+} from './steps.js';
 import type { GroupWorld } from './world.js';
+
+/** What a `TransactProcessor` needs of its `LogWorker`. */
+interface TransactWorker extends StepsWorker {
+  readonly isLost: boolean;
+  owned(): Promise<boolean>;
+}
 
 export interface TransactProcessorInit<T> {
   readonly group: string;
@@ -41,11 +53,11 @@ const stepMax = { records: 400, bytes: 512 * 1024 } as const;
  */
 export class TransactProcessor<T> implements Processor {
   readonly #init: TransactProcessorInit<T>;
-  readonly #worker: LogWorker;
+  readonly #worker: TransactWorker;
   readonly #with: TransactProcessorComponents;
   readonly #steps: Steps<EncodedPart>;
 
-  constructor(init: TransactProcessorInit<T>, worker: LogWorker, components: TransactProcessorComponents) {
+  constructor(init: TransactProcessorInit<T>, worker: TransactWorker, components: TransactProcessorComponents) {
     this.#init = init;
     this.#worker = worker;
     this.#with = components;

@@ -9,10 +9,17 @@ import type { HandlerContext, OutputRecord, TransformOutput } from '../public/ha
 import { encodeRecord, type LogRecord, type Tombstone, tombstoneOf } from '../public/record.js';
 import { decode, wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
-import type { LogWorker } from './log-worker.js';
 import type { Processor, ResultHooks } from './processor.js';
 import type { StepWriter } from './step-writer.js';
-import { type Handled, type Step, type StepOutcome, type StepOutput, Steps, type StepsComponents } from './steps.js';
+import {
+  type Handled,
+  type Step,
+  type StepOutcome,
+  type StepOutput,
+  Steps,
+  type StepsComponents,
+  type StepsWorker,
+} from './steps.js';
 import type { Result } from './written-results.js';
 
 export interface TransformProcessorInit<T, U> {
@@ -32,7 +39,7 @@ const stepMax = { records: Number.POSITIVE_INFINITY, bytes: 900 * 1024 } as cons
 export class TransformProcessor<T, U> implements Processor, ResultHooks {
   readonly results: ResultHooks = this;
   readonly #init: TransformProcessorInit<T, U>;
-  readonly #worker: LogWorker;
+  readonly #worker: StepsWorker;
   readonly #with: TransformProcessorComponents;
   readonly #steps: Steps<RecordInput>;
   /** Input offset up to which the output log had the results at the start. */
@@ -40,7 +47,7 @@ export class TransformProcessor<T, U> implements Processor, ResultHooks {
   /** The offset of the next record, unless it was removed. */
   #expectedOffset: number;
 
-  constructor(init: TransformProcessorInit<T, U>, worker: LogWorker, components: TransformProcessorComponents) {
+  constructor(init: TransformProcessorInit<T, U>, worker: StepsWorker, components: TransformProcessorComponents) {
     this.#init = init;
     this.#worker = worker;
     this.#with = components;

@@ -4,14 +4,34 @@ import type { RecordView } from '@commitlog/record';
 import { wantedOf } from '../../read/log-reading.js';
 import type { StoredBatch } from '../../read/stream.js';
 import { Changes } from '../../waiting/changes.js';
-import type { LogWorker } from '../log-worker.js';
+import type { CrashRecovery } from '../crash-recovery.js';
+import type { JobNotes } from '../job-notes.js';
+import type { KeptJobs } from '../kept-jobs.js';
+import type { LettersAhead } from '../letters-ahead.js';
+import type { LogCursor } from '../log-cursor.js';
 import { Outage } from '../outage.js';
 import type { LaneHooks, Processor } from '../processor.js';
+import type { ReadAhead, ReadAheadComponents } from '../read-ahead.js';
 import type { AttemptOutcome, RecordAttempt } from '../record-attempt.js';
 import type { Lane } from './lane.js';
-import { LaneSearch } from './lane-search.js';
+import { LaneSearch, type SearchingWorker } from './lane-search.js';
 import { type LaneSettings, Lanes, type LanesComponents } from './lanes.js';
 import { SecondRead } from './second-read.js';
+
+/** What a `LaneProcessor` needs of its `LogWorker`. */
+interface LaneWorker extends SearchingWorker {
+  readonly isOver: boolean;
+  readonly isStopping: boolean;
+  readonly kept: KeptJobs | undefined;
+  readonly letters: LettersAhead;
+  readonly notes: JobNotes;
+  readonly partners: { readonly workers: ReadonlySet<{ readonly processor: Processor }> };
+  readonly position: LogCursor;
+  readonly recovery: CrashRecovery | undefined;
+  changed(): Promise<void>;
+  openRead(offset: number, how: Pick<ReadAheadComponents, 'budget' | 'onArrived' | 'onSkipped'>): ReadAhead;
+  processed(offset: number): void;
+}
 
 export interface LaneProcessorComponents extends Pick<LanesComponents, 'clock' | 'memories'> {
   readonly attempt: RecordAttempt;
@@ -36,7 +56,7 @@ interface Input {
 export class LaneProcessor implements Processor, LaneHooks {
   readonly lanes: LaneHooks = this;
   readonly #settings: LaneSettings;
-  readonly #worker: LogWorker;
+  readonly #worker: LaneWorker;
   readonly #with: LaneProcessorComponents;
   /** The input is used up, or the worker stops. */
   readonly #changes = new Changes();
@@ -52,7 +72,7 @@ export class LaneProcessor implements Processor, LaneHooks {
   #awaitsOpening = false;
   #awaitsSave = false;
 
-  constructor(settings: LaneSettings, worker: LogWorker, components: LaneProcessorComponents) {
+  constructor(settings: LaneSettings, worker: LaneWorker, components: LaneProcessorComponents) {
     this.#settings = settings;
     this.#worker = worker;
     this.#with = components;

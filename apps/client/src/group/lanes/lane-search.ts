@@ -1,8 +1,22 @@
-import { aloneMax } from '../crash-recovery.js';
-import type { LogWorker, Recovery } from '../log-worker.js';
+import type { groupsV1 } from '@commitlog/api/client';
+import { aloneMax, type CrashRecovery } from '../crash-recovery.js';
+import type { ProgressSaves } from '../progress-saves.js';
 import type { AttemptOutcome } from '../record-attempt.js';
+import type { Retries } from '../retries.js';
 import type { Lane } from './lane.js';
 import type { Lanes } from './lanes.js';
+
+/** What the search needs of its `LogWorker`. */
+export interface SearchingWorker {
+  readonly assigned: groupsV1.AssignedLog;
+  readonly cursor: number;
+  readonly endOffset: number | undefined;
+  readonly isOpen: boolean;
+  readonly retries: Retries;
+  readonly saves: ProgressSaves;
+  opened(): Promise<boolean>;
+  untilIdle(msMax: number): Promise<void>;
+}
 
 /** In the last stage, a step waits this long for the handlers of the step before it. */
 const stepMsMax = 3000;
@@ -15,8 +29,8 @@ const stepMsMax = 3000;
  * at least halves the suspects, and a process that has no such record is soon at full speed.
  */
 export class LaneSearch {
-  readonly #worker: LogWorker;
-  readonly #recovery: Recovery;
+  readonly #worker: SearchingWorker;
+  readonly #recovery: CrashRecovery;
   readonly #lanes: Lanes;
   /** Records that may have been running at the last save. */
   readonly #formerCount: number;
@@ -29,7 +43,7 @@ export class LaneSearch {
   #endOffset: number | undefined;
   #isBusy = false;
 
-  constructor(runningMax: number, worker: LogWorker, recovery: Recovery, lanes: Lanes) {
+  constructor(runningMax: number, worker: SearchingWorker, recovery: CrashRecovery, lanes: Lanes) {
     this.#worker = worker;
     this.#recovery = recovery;
     this.#lanes = lanes;
