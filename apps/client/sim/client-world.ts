@@ -4,7 +4,7 @@ import type { Clock } from '@commitlog/runtime';
 import type { SeededRandom, Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import { CommitlogError } from '../src/errors.js';
-import { afterUnblocked } from '../src/group/sync-stream.js';
+import { afterUnblocked } from '../src/group/membership/sync-stream.js';
 import type { BatchSource, GroupProducer, GroupWorld, OutputLogs } from '../src/group/world.js';
 import type { StoredBatch } from '../src/read/stream.js';
 import type { Coordinators } from './coordinators.js';

@@ -4,8 +4,8 @@ import type { ChannelCredentials } from '@commitlog/api/client';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
 import { LogScope } from '../../../apps/client/src/connection/log-scope.js';
 import { ConnectedWorld } from '../../../apps/client/src/group/connected-world.js';
-import { type LogWork, Member } from '../../../apps/client/src/group/member.js';
-import { GroupSyncs } from '../../../apps/client/src/group/syncs.js';
+import { type LogWork, Member } from '../../../apps/client/src/group/membership/member.js';
+import { GroupSyncs } from '../../../apps/client/src/group/membership/syncs.js';
 
 export interface SavesInit {
   readonly servers: readonly string[];

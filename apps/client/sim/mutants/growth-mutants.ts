@@ -56,14 +56,16 @@ export const growthMutants: readonly Mutant[] = [
   {
     name: 'refused-step-written-again',
     trap: 'after a refusal, a step is repeated in the partitions that have accepted it',
-    patches: [{ file: 'apps/client/src/group/step-writer.ts', find: "outcomes[at] === 'written'", replace: 'false' }],
+    patches: [
+      { file: 'apps/client/src/group/results/step-writer.ts', find: "outcomes[at] === 'written'", replace: 'false' },
+    ],
   },
   {
     name: 'results-sought-at-the-new-count',
     trap: 'the next owner looks for results only in the present partition of their key',
     patches: [
       {
-        file: 'apps/client/src/group/written-results.ts',
+        file: 'apps/client/src/group/results/written-results.ts',
         find: 'this.#partitionOf(result, count)',
         replace: 'this.#partitionOf(result, this.partitioning?.count ?? 1)',
       },
@@ -74,7 +76,7 @@ export const growthMutants: readonly Mutant[] = [
     trap: 'a write at the new count hides the results that the partition has got before',
     patches: [
       {
-        file: 'apps/client/src/group/step-writer.ts',
+        file: 'apps/client/src/group/results/step-writer.ts',
         find: 'history.written.otherEndsOf(at, firstOffset)',
         replace: '[]',
       },
@@ -85,7 +87,7 @@ export const growthMutants: readonly Mutant[] = [
     trap: 'an interrupted step is compared at another count than its own',
     patches: [
       {
-        file: 'apps/client/src/group/step-history.ts',
+        file: 'apps/client/src/group/results/step-history.ts',
         find: 'step.count ?? written.unnamedCount',
         replace: 'written.partitioning!.count',
       },
@@ -94,6 +96,8 @@ export const growthMutants: readonly Mutant[] = [
   {
     name: 'next-owner-keeps-its-count',
     trap: 'the next owner surveys only the partitions that its process knows',
-    patches: [{ file: 'apps/client/src/group/step-writer.ts', find: "wasInterrupted ? 'current' : 1", replace: '1' }],
+    patches: [
+      { file: 'apps/client/src/group/results/step-writer.ts', find: "wasInterrupted ? 'current' : 1", replace: '1' },
+    ],
   },
 ];

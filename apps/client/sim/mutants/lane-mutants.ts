@@ -90,7 +90,9 @@ export const laneMutants: readonly Mutant[] = [
   {
     name: 'lanes-delay-ends-with-a-handover',
     trap: 'the next owner retries at once',
-    patches: [{ file: 'apps/client/src/group/retries.ts', find: 'retry.dueAtMs - this.#clock.wallMs()', replace: '0' }],
+    patches: [
+      { file: 'apps/client/src/group/progress/retries.ts', find: 'retry.dueAtMs - this.#clock.wallMs()', replace: '0' },
+    ],
   },
   {
     name: 'lanes-main-read-overtakes',
@@ -203,7 +205,11 @@ export const laneMutants: readonly Mutant[] = [
     name: 'lanes-max-handlers-ignored',
     trap: 'a consumer runs more handlers than `maxHandlers`',
     patches: [
-      { file: 'apps/client/src/group/handler-limit.ts', find: 'this.#free > 0 || ', replace: 'this.#free >= 0 || ' },
+      {
+        file: 'apps/client/src/group/handlers/handler-limit.ts',
+        find: 'this.#free > 0 || ',
+        replace: 'this.#free >= 0 || ',
+      },
     ],
   },
 ];

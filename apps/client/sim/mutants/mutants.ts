@@ -10,7 +10,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a consumer counts its lease from the arrival of the answer, not from its request',
     patches: [
       {
-        file: 'apps/client/src/group/member.ts',
+        file: 'apps/client/src/group/membership/member.ts',
         find: 'this.#leaseEndMs = sentMs + leaseMs;',
         replace: 'this.#leaseEndMs = this.#with.world.clock.monotonicMs() + leaseMs;',
       },
@@ -32,7 +32,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a consumer releases a log without waiting for the handler that is still running',
     patches: [
       {
-        file: 'apps/client/src/group/member.ts',
+        file: 'apps/client/src/group/membership/member.ts',
         find: 'void holding.work.end().then(',
         replace: 'void holding.work.end(); void Promise.resolve().then(',
       },
@@ -54,7 +54,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a batch without an answer is written again, although the output log has it',
     patches: [
       {
-        file: 'apps/client/src/group/group-output.ts',
+        file: 'apps/client/src/group/results/group-output.ts',
         find: "if (attempt !== undefined && (await this.#hasBatch(producer, attempt))) return 'written';",
         replace: '',
       },
@@ -65,7 +65,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'the next owner continues at the saved cursor, and writes again what the output log has',
     patches: [
       {
-        file: 'apps/client/src/group/group-output.ts',
+        file: 'apps/client/src/group/results/group-output.ts',
         find: 'return { last: currentSourceOf(last?.headers ?? [], this.#input) };',
         replace: 'return {};',
       },
@@ -76,7 +76,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'the next owner continues after a step that has reached only some partitions',
     patches: [
       {
-        file: 'apps/client/src/group/step-history.ts',
+        file: 'apps/client/src/group/results/step-history.ts',
         find: 'step === undefined || reached.length === step.partitions',
         replace: 'reached.length > 0',
       },
@@ -87,7 +87,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'the next owner writes an interrupted step to the partitions that have it, too',
     patches: [
       {
-        file: 'apps/client/src/group/step-writer.ts',
+        file: 'apps/client/src/group/results/step-writer.ts',
         find: '.filter((route) => !history.has(route))',
         replace: '',
       },
@@ -98,7 +98,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'the cursor moves past a step that one of its partitions lacks',
     patches: [
       {
-        file: 'apps/client/src/group/step-writer.ts',
+        file: 'apps/client/src/group/results/step-writer.ts',
         find: "outcomes.includes('lost')",
         replace: "outcomes.includes('lost') && !outcomes.includes('written')",
       },
@@ -109,7 +109,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'the next owner handles a record that has a dead letter',
     patches: [
       {
-        file: 'apps/client/src/group/letters-ahead.ts',
+        file: 'apps/client/src/group/dead-letters/letters-ahead.ts',
         find: 'if (!hasLettersAhead) ',
         replace: '',
       },
@@ -120,7 +120,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a letter stays pending after a reset has repeated its record',
     patches: [
       {
-        file: 'apps/client/src/group/letters-ahead.ts',
+        file: 'apps/client/src/group/dead-letters/letters-ahead.ts',
         find: 'if (own !== undefined) this.#begun.set(offset, own);',
         replace: '',
       },
@@ -164,7 +164,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a record keeps only some of its results, without an error',
     patches: [
       {
-        file: 'apps/client/src/group/step-writer.ts',
+        file: 'apps/client/src/group/results/step-writer.ts',
         find: 'if (missing.length === 0) return;',
         replace: 'if (missing.length >= 0) return;',
       },
@@ -329,7 +329,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'with one attempt, a kill makes a dead letter',
     patches: [
       {
-        file: 'apps/client/src/group/attempts.ts',
+        file: 'apps/client/src/group/dead-letters/attempts.ts',
         find: 'Math.max(2, this.#init.maxAttempts)',
         replace: 'this.#init.maxAttempts',
       },
@@ -351,7 +351,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'an attempt is stored without waiting for the handlers of other logs',
     patches: [
       {
-        file: 'apps/client/src/group/crash-recovery.ts',
+        file: 'apps/client/src/group/dead-letters/crash-recovery.ts',
         find: 'Number.isFinite(gate.busySinceMs) || ',
         replace: '',
       },
@@ -362,7 +362,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a reset has no effect while a handler hangs',
     patches: [
       {
-        file: 'apps/client/src/group/member.ts',
+        file: 'apps/client/src/group/membership/member.ts',
         find: 'holding.work.abandon?.(abandonMs);',
         replace: '',
       },
@@ -373,7 +373,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a handler holds up its log in silence',
     patches: [
       {
-        file: 'apps/client/src/group/handler-calls.ts',
+        file: 'apps/client/src/group/handlers/handler-calls.ts',
         find: 'if (this.#watch === undefined) this.#checkAfter(this.#limits.slowHandlerMs);',
         replace: '',
       },
@@ -384,7 +384,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a handler that ignores its signal outlasts its time limit',
     patches: [
       {
-        file: 'apps/client/src/group/handler-calls.ts',
+        file: 'apps/client/src/group/handlers/handler-calls.ts',
         find: 'reject(error);',
         replace: '',
       },

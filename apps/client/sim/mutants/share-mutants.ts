@@ -17,7 +17,7 @@ export const shareMutants: readonly Mutant[] = [
   {
     name: 'slots-handover-waits-for-a-long-job',
     trap: 'a log moves only after its last handler',
-    patches: [{ file: 'apps/client/src/group/member.ts', find: 'former?.roomForJobs ?? 0', replace: '0' }],
+    patches: [{ file: 'apps/client/src/group/membership/member.ts', find: 'former?.roomForJobs ?? 0', replace: '0' }],
   },
   {
     name: 'slots-replay-waits-for-all-keys',

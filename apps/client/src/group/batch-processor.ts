@@ -5,11 +5,11 @@ import type { HandlerContext } from '../public/handler.js';
 import type { RecordBatch } from '../public/record.js';
 import { decode, wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
-import type { Attempts, Failure } from './attempts.js';
-import type { BatchFeed } from './batch-feed.js';
 import { BatchQueue, type BatchSize, type QueuedRecord } from './batch-queue.js';
-import type { LogCursor } from './log-cursor.js';
+import type { Attempts, Failure } from './dead-letters/attempts.js';
 import type { Processor } from './processor.js';
+import type { BatchFeed } from './reading/batch-feed.js';
+import type { LogCursor } from './reading/log-cursor.js';
 import type { CallingWorker } from './record-attempt.js';
 
 /** What a `BatchProcessor` needs of its `LogWorker`. */

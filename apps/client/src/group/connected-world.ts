@@ -11,8 +11,8 @@ import { StrayDeletions } from '../logs/stray-deletions.js';
 import { wantedOf } from '../read/log-reading.js';
 import { BatchStream, type BatchStreamInit } from '../read/stream.js';
 import { type Transactor, transactorOf } from '../transaction/transactor.js';
-import { nameLost } from './output-finder.js';
-import { afterUnblocked, SyncStream } from './sync-stream.js';
+import { afterUnblocked, SyncStream } from './membership/sync-stream.js';
+import { nameLost } from './results/output-finder.js';
 import type { BatchSource, GroupProducer, GroupWorld, OutputLogs, ProducerOwner } from './world.js';
 
 /** The world of a client's consumers: its scope. */

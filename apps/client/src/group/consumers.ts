@@ -6,9 +6,9 @@ import { settledOrLate } from '../waiting/settled-or-late.js';
 import { ConnectedWorld } from './connected-world.js';
 import { CursorReading, type CursorReadingInit } from './cursor-reading.js';
 import { type GroupComponents, GroupConsumer } from './group-consumer.js';
-import { ReadTurns } from './read-turns.js';
+import { GroupSyncs } from './membership/syncs.js';
+import { ReadTurns } from './reading/read-turns.js';
 import { checkedSettings } from './settings.js';
-import { GroupSyncs } from './syncs.js';
 
 const clients = new WeakMap<LogScope, Consumers>();
 

@@ -8,8 +8,8 @@ import type { LogRecord, RecordBatch } from '../public/record.js';
 import { describeThrown } from '../thrown.js';
 import { Changes } from '../waiting/changes.js';
 import type { GroupComponents } from './group-consumer.js';
-import { type LogWork, Member } from './member.js';
-import type { InputRange } from './step-history.js';
+import { type LogWork, Member } from './membership/member.js';
+import type { InputRange } from './results/step-history.js';
 
 export interface CursorReadingInit<T> {
   /** Name of the cursor: a group with one member. */

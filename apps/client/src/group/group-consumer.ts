@@ -14,26 +14,31 @@ import type { BatchPlace, LogRecord, RecordBatch } from '../public/record.js';
 import type { TransactOutput } from '../public/transactions.js';
 import { decode } from '../read/log-reading.js';
 import { Changes } from '../waiting/changes.js';
-import { Attempts } from './attempts.js';
 import { BatchProcessor, type BatchProcessorInit } from './batch-processor.js';
 import { ConsumerEvents } from './consumer-events.js';
-import { CrashRecovery } from './crash-recovery.js';
-import { HandlerLimit } from './handler-limit.js';
+import { Attempts } from './dead-letters/attempts.js';
+import { CrashRecovery } from './dead-letters/crash-recovery.js';
+import { HandlerLimit } from './handlers/handler-limit.js';
 import { RecordIteration } from './iteration.js';
 import { SharedMemory } from './lanes/lane-memory.js';
 import { LaneProcessor } from './lanes/lane-processor.js';
 import { LogWorker, type Partners } from './log-worker.js';
 import { LogWorkers } from './log-workers.js';
-import { Member } from './member.js';
-import { OutputFinder } from './output-finder.js';
+import { Member } from './membership/member.js';
+import type { GroupSyncs } from './membership/syncs.js';
 import { Pauses } from './pauses.js';
 import type { Processor } from './processor.js';
-import { type UnsavedReason, unsavedWarning } from './progress-saves.js';
-import { ReadBudget } from './read-ahead.js';
-import type { ReadTurns } from './read-turns.js';
+import { type UnsavedReason, unsavedWarning } from './progress/progress-saves.js';
+import { ReadBudget } from './reading/read-ahead.js';
+import type { ReadTurns } from './reading/read-turns.js';
+import { ReplayReading } from './reading/replay-reading.js';
 import { recordAttemptOf } from './record-attempt.js';
 import { RecordProcessor } from './record-processor.js';
-import { ReplayReading } from './replay-reading.js';
+import { OutputFinder } from './results/output-finder.js';
+import { StepWriter } from './results/step-writer.js';
+import type { StepsComponents } from './results/steps.js';
+import { encodedResults, TransactProcessor } from './results/transact-processor.js';
+import { TransformProcessor } from './results/transform-processor.js';
 import {
   batchSettingsOf,
   type CheckedSettings,
@@ -43,11 +48,6 @@ import {
   requireTarget,
   requireUnread,
 } from './settings.js';
-import { StepWriter } from './step-writer.js';
-import type { StepsComponents } from './steps.js';
-import type { GroupSyncs } from './syncs.js';
-import { encodedResults, TransactProcessor } from './transact-processor.js';
-import { TransformProcessor } from './transform-processor.js';
 import { reportUnawaited } from './unawaited.js';
 import type { GroupWorld } from './world.js';
 

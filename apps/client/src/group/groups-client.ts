@@ -33,8 +33,8 @@ import type {
 import { requireOptions } from '../public/known-options.js';
 import { requireWithin } from '../public/options.js';
 import { requireSettings } from '../public/settings.js';
+import { sharesOf } from './results/written-results.js';
 import { wireFrom } from './settings.js';
-import { sharesOf } from './written-results.js';
 
 type Client = ServiceClient<typeof groupsV1.GroupsDefinition>;
 type Call<T> = (client: Client, how: CallTimeout, condition: Condition) => Promise<T>;

@@ -8,9 +8,9 @@ import type { LogRecord } from '../public/record.js';
 import { wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
 import { Changes } from '../waiting/changes.js';
-import type { Attempts, AttemptsWorker } from './attempts.js';
-import type { HandlerCall } from './handler-calls.js';
-import type { HandlerContexts } from './handler-contexts.js';
+import type { Attempts, AttemptsWorker } from './dead-letters/attempts.js';
+import type { HandlerCall } from './handlers/handler-calls.js';
+import type { HandlerContexts } from './handlers/handler-contexts.js';
 import { sliceMs } from './log-worker.js';
 import type { Processor } from './processor.js';
 

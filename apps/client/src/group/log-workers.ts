@@ -3,9 +3,9 @@ import type { Clock } from '@commitlog/runtime';
 import { shellWord } from '@commitlog/runtime/internal';
 import { CommitlogError } from '../errors.js';
 import type { ConsumerEvents } from './consumer-events.js';
-import { HandlerLimit } from './handler-limit.js';
-import type { UnfinishedSeek } from './log-seek.js';
+import { HandlerLimit } from './handlers/handler-limit.js';
 import type { LogWorker, Partners } from './log-worker.js';
+import type { UnfinishedSeek } from './reading/log-seek.js';
 
 interface WorkedLog extends Partners {
   readonly workers: Set<LogWorker>;

@@ -1,10 +1,10 @@
 import type { RecordView } from '@commitlog/record';
 import type { HandlerContext } from '../public/handler.js';
 import type { BatchPlace } from '../public/record.js';
-import type { Attempts, AttemptsWorker } from './attempts.js';
-import type { HandlerContexts } from './handler-contexts.js';
-import type { JobNotes } from './job-notes.js';
-import type { ProgressSaves } from './progress-saves.js';
+import type { Attempts, AttemptsWorker } from './dead-letters/attempts.js';
+import type { HandlerContexts } from './handlers/handler-contexts.js';
+import type { JobNotes } from './progress/job-notes.js';
+import type { ProgressSaves } from './progress/progress-saves.js';
 
 /** What the repetition of an attempt needs of its `LogWorker`. */
 export interface RetryingWorker {

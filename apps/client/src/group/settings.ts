@@ -22,7 +22,7 @@ import type { Call } from '../public/option-table.js';
 import { isPlain, requireAtMostOne, requireWithin } from '../public/options.js';
 import { requireSettings } from '../public/settings.js';
 import type { BatchSettings } from './batch-processor.js';
-import type { HandlerLimits } from './handler-calls.js';
+import type { HandlerLimits } from './handlers/handler-calls.js';
 import type { LaneSettings } from './lanes/lanes.js';
 
 /** The settings of a consumer, checked and complete. */

@@ -10,7 +10,7 @@ import { CommitlogError } from '../errors.js';
 import { closed, invalidCall, namesPartitions } from '../failures.js';
 import { consumersOf } from '../group/consumers.js';
 import { GroupsClient } from '../group/groups-client.js';
-import { nameLost } from '../group/output-finder.js';
+import { nameLost } from '../group/results/output-finder.js';
 import { requireGroupName, wireFrom } from '../group/settings.js';
 import { TransactionsClient } from '../group/transactions-client.js';
 import { named } from '../logs/log-messages.js';

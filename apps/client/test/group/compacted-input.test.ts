@@ -1,7 +1,7 @@
 import { partitionOf } from '@commitlog/api/client';
 import { nullHeader } from '@commitlog/record';
 import { expect, test, vi } from 'vitest';
-import { StepHistory } from '../../src/group/step-history.js';
+import { StepHistory } from '../../src/group/results/step-history.js';
 import { bytes, type Codec, CommitlogError, json, text } from '../../src/index.js';
 import { ModelWorld } from './model.js';
 

@@ -1,7 +1,7 @@
 import { encodeBatch, type RecordHeader } from '@commitlog/record';
 import { expect, test, vi } from 'vitest';
 import { CursorReading } from '../../src/group/cursor-reading.js';
-import { GroupSyncs, type SyncedMember } from '../../src/group/syncs.js';
+import { GroupSyncs, type SyncedMember } from '../../src/group/membership/syncs.js';
 import { CommitlogError, json, text } from '../../src/index.js';
 import type { Reading } from '../../src/public/reading.js';
 import { leaseMs, ModelWorld } from './model.js';

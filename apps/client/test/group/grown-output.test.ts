@@ -1,7 +1,7 @@
 import { partitionOf } from '@commitlog/api/client';
 import { expect, test } from 'vitest';
+import { keylessPartitionOf } from '../../src/group/results/written-results.js';
 import type { OutputLogs } from '../../src/group/world.js';
-import { keylessPartitionOf } from '../../src/group/written-results.js';
 import { text } from '../../src/index.js';
 import { ModelWorld } from './model.js';
 

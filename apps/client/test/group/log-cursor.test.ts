@@ -1,6 +1,6 @@
 import { groupsV1 } from '@commitlog/api/client';
 import { expect, it, vi } from 'vitest';
-import { LogCursor } from '../../src/group/log-cursor.js';
+import { LogCursor } from '../../src/group/reading/log-cursor.js';
 
 it('keeps consecutive blanks as one gap, apart from records that retention has removed', () => {
   const onPassedGap = vi.fn<() => void>();

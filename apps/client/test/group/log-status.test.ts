@@ -1,8 +1,8 @@
 import { groupsV1 } from '@commitlog/api';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, test } from 'vitest';
-import { LogStatus, limitErrorTexts } from '../../src/group/log-status.js';
-import { Retries } from '../../src/group/retries.js';
+import { LogStatus, limitErrorTexts } from '../../src/group/progress/log-status.js';
+import { Retries } from '../../src/group/progress/retries.js';
 
 function failing() {
   const clock = new SimulatedClock();

@@ -2,9 +2,9 @@ import type { groupsV1 } from '@commitlog/api/client';
 import { encodeBatch, type RecordInput, type RecordView, records, stampBatch } from '@commitlog/record';
 import { SeededRandom, SimulatedClock } from '@commitlog/simulation';
 import { GroupConsumer } from '../../src/group/group-consumer.js';
-import { ReadTurns } from '../../src/group/read-turns.js';
+import { GroupSyncs } from '../../src/group/membership/syncs.js';
+import { ReadTurns } from '../../src/group/reading/read-turns.js';
 import { checkedSettings } from '../../src/group/settings.js';
-import { GroupSyncs } from '../../src/group/syncs.js';
 import type { BatchSource, GroupProducer, GroupWorld, OutputLogs, ProducerOwner } from '../../src/group/world.js';
 import { CommitlogError, text, type WorkerSettings } from '../../src/index.js';
 

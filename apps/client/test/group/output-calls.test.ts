@@ -1,6 +1,6 @@
 import { TaskLimit } from '@commitlog/runtime';
 import { expect, test } from 'vitest';
-import { callOutput } from '../../src/group/output-calls.js';
+import { callOutput } from '../../src/group/results/output-calls.js';
 import { SeededRandom, VirtualClock } from '../append/network.js';
 
 test('calls to a partition without a quorum do not keep the limit filled', async () => {

@@ -3,7 +3,7 @@ import { groupsV1 } from '@commitlog/api/client';
 import { sleep } from '@commitlog/runtime';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
-import { ReplayReading } from '../../src/group/replay-reading.js';
+import { ReplayReading } from '../../src/group/reading/replay-reading.js';
 
 it.each([10, 600])('learns of further letters in short turns, if an answer takes %i ms', async (answerMs) => {
   const clock = new SimulatedClock();

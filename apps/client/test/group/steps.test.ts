@@ -1,8 +1,8 @@
 import { partitionOf } from '@commitlog/api/client';
 import type { RecordInput } from '@commitlog/record';
 import { describe, expect, test } from 'vitest';
+import { keylessPartitionOf } from '../../src/group/results/written-results.js';
 import type { GroupProducer, GroupWorld, ProducerOwner } from '../../src/group/world.js';
-import { keylessPartitionOf } from '../../src/group/written-results.js';
 import { CommitlogError, text } from '../../src/index.js';
 import { encodedParts } from '../../src/transaction/routed-parts.js';
 import { ModelWorld } from './model.js';

@@ -1,6 +1,6 @@
 import { ApiError, groupsV1 } from '@commitlog/api/client';
 import { expect, test } from 'vitest';
-import { SyncStream } from '../../src/group/sync-stream.js';
+import { SyncStream } from '../../src/group/membership/sync-stream.js';
 
 const log = { log: 'orders', logId: 'id1', epoch: 1, cursor: 0n, skipped: 0n, resetEpoch: 1 };
 const state = { error: undefined, logs: [log], leaseMs: 3000, syncEveryMs: 1000 };

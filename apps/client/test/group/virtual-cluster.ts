@@ -10,9 +10,9 @@ import { SimulatedProcess } from '../../sim/process.js';
 import { states } from '../../sim/states.js';
 import { StoreModel } from '../../sim/store-model.js';
 import { GroupConsumer } from '../../src/group/group-consumer.js';
-import { ReadTurns } from '../../src/group/read-turns.js';
+import { GroupSyncs } from '../../src/group/membership/syncs.js';
+import { ReadTurns } from '../../src/group/reading/read-turns.js';
 import { checkedSettings } from '../../src/group/settings.js';
-import { GroupSyncs } from '../../src/group/syncs.js';
 import { text, type WorkerSettings } from '../../src/index.js';
 
 /** Real coordinators in virtual time, without faults. The first log has `id1#0`, `id1#1`, … */

@@ -1,8 +1,8 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { GroupConsumer } from '../../src/group/group-consumer.js';
-import { ReadTurns } from '../../src/group/read-turns.js';
+import { GroupSyncs } from '../../src/group/membership/syncs.js';
+import { ReadTurns } from '../../src/group/reading/read-turns.js';
 import { checkedSettings } from '../../src/group/settings.js';
-import { GroupSyncs } from '../../src/group/syncs.js';
 import { CommitlogError, type ConsumerCallbacks, text } from '../../src/index.js';
 import { ConsumerObservation } from '../../src/node/consumer-observation.js';
 import { ModelWorld } from './model.js';

@@ -1,8 +1,8 @@
 import type { groupsV1 } from '@commitlog/api/client';
-import { aloneMax, type CrashRecovery } from '../crash-recovery.js';
-import type { ProgressSaves } from '../progress-saves.js';
+import { aloneMax, type CrashRecovery } from '../dead-letters/crash-recovery.js';
+import type { ProgressSaves } from '../progress/progress-saves.js';
+import type { Retries } from '../progress/retries.js';
 import type { AttemptOutcome } from '../record-attempt.js';
-import type { Retries } from '../retries.js';
 import type { Lane } from './lane.js';
 import type { Lanes } from './lanes.js';
 

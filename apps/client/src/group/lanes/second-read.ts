@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '@commitlog/runtime';
 import type { StoredBatch } from '../../read/stream.js';
-import { type ReadAhead, type ReadAheadComponents, ReadBudget } from '../read-ahead.js';
+import { type ReadAhead, type ReadAheadComponents, ReadBudget } from '../reading/read-ahead.js';
 import type { Lanes } from './lanes.js';
 
 export interface SecondReadComponents {

@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { type RecordView, records } from '@commitlog/record';
 import type { BatchPlace } from '../../public/record.js';
-import { singleBatchOf } from '../single-batch.js';
+import { singleBatchOf } from '../reading/single-batch.js';
 
 /** What a waiting record takes besides its bytes. */
 const overheadBytes = 128;

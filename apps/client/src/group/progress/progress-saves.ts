@@ -12,7 +12,7 @@ import {
   upgradeAdvice,
 } from '@commitlog/api/client';
 import type { RecordView } from '@commitlog/record';
-import { CommitlogError } from '../errors.js';
+import { CommitlogError } from '../../errors.js';
 import type { Retries } from './retries.js';
 
 export type UnsavedReason = 'earlier release' | 'no room';

@@ -1,4 +1,4 @@
-import type { LettersAhead } from './letters-ahead.js';
+import type { LettersAhead } from '../dead-letters/letters-ahead.js';
 import type { LogCursor } from './log-cursor.js';
 
 /** What is left of a seek. */

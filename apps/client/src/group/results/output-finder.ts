@@ -1,5 +1,5 @@
-import { CommitlogError } from '../errors.js';
-import type { OutputLogs } from './world.js';
+import { CommitlogError } from '../../errors.js';
+import type { OutputLogs } from '../world.js';
 
 /** At least this many partitions, or all that the output has at the time of the call. */
 export type WantedCount = number | 'current';

@@ -7,14 +7,14 @@
 import type { WaitReason } from '@commitlog/api/client';
 import type { RecordInput, RecordView } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
-import { areNearInTime, sizeOf } from '../append/batch-records.js';
-import { CommitlogError } from '../errors.js';
-import type { LogRecord } from '../public/record.js';
-import type { StoredBatch } from '../read/stream.js';
-import { Changes } from '../waiting/changes.js';
-import type { Attempts } from './attempts.js';
-import { Outage } from './outage.js';
-import { type CallingWorker, type RecordHandler, recordAttemptOf, untilFinished } from './record-attempt.js';
+import { areNearInTime, sizeOf } from '../../append/batch-records.js';
+import { CommitlogError } from '../../errors.js';
+import type { LogRecord } from '../../public/record.js';
+import type { StoredBatch } from '../../read/stream.js';
+import { Changes } from '../../waiting/changes.js';
+import type { Attempts } from '../dead-letters/attempts.js';
+import { Outage } from '../outage.js';
+import { type CallingWorker, type RecordHandler, recordAttemptOf, untilFinished } from '../record-attempt.js';
 import type { HandledRange } from './step-history.js';
 
 /** An input record, and what its handler has returned. */

@@ -1,7 +1,7 @@
 import type { groupsV1 } from '@commitlog/api/client';
 import type { Clock, Timer } from '@commitlog/runtime';
-import { CommitlogError } from '../errors.js';
-import { verdictOf } from '../public/verdicts.js';
+import { CommitlogError } from '../../errors.js';
+import { verdictOf } from '../../public/verdicts.js';
 
 /** As in `WorkerSettings`. */
 export interface HandlerLimits {

@@ -1,13 +1,13 @@
 import type { groupsV1 } from '@commitlog/api/client';
 import type { Clock } from '@commitlog/runtime';
-import type { StoredBatch } from '../read/stream.js';
-import type { LettersAhead } from './letters-ahead.js';
+import type { StoredBatch } from '../../read/stream.js';
+import type { LettersAhead } from '../dead-letters/letters-ahead.js';
+import type { Processor } from '../processor.js';
+import type { ProgressSaves } from '../progress/progress-saves.js';
+import { type Retries, timerMsOf } from '../progress/retries.js';
 import type { LogCursor } from './log-cursor.js';
-import type { Processor } from './processor.js';
-import type { ProgressSaves } from './progress-saves.js';
 import type { ReadAhead, ReadAheadComponents, ReadBudget } from './read-ahead.js';
 import type { ReplayReading } from './replay-reading.js';
-import { type Retries, timerMsOf } from './retries.js';
 
 /** What a feed needs of its `LogWorker`. */
 export interface FedWorker {

@@ -1,16 +1,16 @@
 import { inspect } from 'node:util';
 import { partitioningOf } from '@commitlog/api/client';
 import { type RecordInput, replayGroupOf } from '@commitlog/record';
-import { hasInvalidKey, isDeletion } from '../append/batch-records.js';
-import { expectedRefusalOf } from '../append/record-refusal.js';
-import { CommitlogError } from '../errors.js';
-import { localCopyOf } from '../public/record.js';
+import { hasInvalidKey, isDeletion } from '../../append/batch-records.js';
+import { expectedRefusalOf } from '../../append/record-refusal.js';
+import { CommitlogError } from '../../errors.js';
+import { localCopyOf } from '../../public/record.js';
+import type { OutputLogs } from '../world.js';
 import { GroupOutput } from './group-output.js';
 import { callOutput, type OutputComponents, type OutputWorker } from './output-calls.js';
 import type { OutputFinder, WantedCount } from './output-finder.js';
 import { checksumOf, type HandledRange, type InputRange, StepHistory } from './step-history.js';
 import type { StepOutcome } from './steps.js';
-import type { OutputLogs } from './world.js';
 import { keylessPartitionOf, type Result, type Route, sharesOf } from './written-results.js';
 
 export interface StepWriterInit {

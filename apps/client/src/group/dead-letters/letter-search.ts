@@ -1,5 +1,5 @@
 import type { groupsV1 } from '@commitlog/api/client';
-import { CommitlogError } from '../errors.js';
+import { CommitlogError } from '../../errors.js';
 
 export interface FoundLetters extends groupsV1.FindDeadLettersResponse {
   /** `repeated` lacks the letters of the records from this offset on. Absent: it has all. */

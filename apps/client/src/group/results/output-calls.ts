@@ -1,9 +1,9 @@
 import type { groupsV1 } from '@commitlog/api/client';
 import { Backoff, sleep, type TaskLimit } from '@commitlog/runtime';
-import { CommitlogError } from '../errors.js';
-import { isFinal } from '../failures.js';
-import { settledOrLate } from '../waiting/settled-or-late.js';
-import type { GroupWorld } from './world.js';
+import { CommitlogError } from '../../errors.js';
+import { isFinal } from '../../failures.js';
+import { settledOrLate } from '../../waiting/settled-or-late.js';
+import type { GroupWorld } from '../world.js';
 
 /** What the output of `transform` needs of its `LogWorker`. */
 export interface OutputWorker {

@@ -10,19 +10,19 @@ import {
   type RecordView,
 } from '@commitlog/record';
 import { Backoff, backoffMs } from '@commitlog/runtime';
-import { CommitlogError } from '../errors.js';
-import { isFinal, unencodable } from '../failures.js';
-import type { FailedRecord } from '../public/consumer.js';
-import { verdictOf } from '../public/verdicts.js';
-import { describeThrown } from '../thrown.js';
-import type { ConsumerEvents } from './consumer-events.js';
-import type { KeptJobs } from './kept-jobs.js';
+import { CommitlogError } from '../../errors.js';
+import { isFinal, unencodable } from '../../failures.js';
+import type { FailedRecord } from '../../public/consumer.js';
+import { verdictOf } from '../../public/verdicts.js';
+import { describeThrown } from '../../thrown.js';
+import type { ConsumerEvents } from '../consumer-events.js';
+import type { KeptJobs } from '../membership/kept-jobs.js';
+import type { Processor } from '../processor.js';
+import type { LogStatus } from '../progress/log-status.js';
+import type { Retries } from '../progress/retries.js';
+import type { GroupWorld } from '../world.js';
 import { searchLetters } from './letter-search.js';
 import type { LettersAhead } from './letters-ahead.js';
-import type { LogStatus } from './log-status.js';
-import type { Processor } from './processor.js';
-import type { Retries } from './retries.js';
-import type { GroupWorld } from './world.js';
 
 /** What retries and dead letters need of their `LogWorker`. */
 export interface AttemptsWorker {

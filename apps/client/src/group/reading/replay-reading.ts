@@ -12,10 +12,10 @@ import {
   termOf,
 } from '@commitlog/record';
 import { sleep, untilAborted } from '@commitlog/runtime';
-import { CommitlogError } from '../errors.js';
-import type { StoredBatch } from '../read/stream.js';
+import { CommitlogError } from '../../errors.js';
+import type { StoredBatch } from '../../read/stream.js';
+import type { BatchSource, GroupWorld } from '../world.js';
 import { singleBatchOf } from './single-batch.js';
-import type { BatchSource, GroupWorld } from './world.js';
 
 /** Interval at which a finished replay asks whether it was extended, in ms. */
 const askAgainMs = 1000;

@@ -11,10 +11,10 @@ import {
   resultSourceOf,
   sourceHeaderOf,
 } from '@commitlog/record';
-import { CommitlogError } from '../errors.js';
-import { refusesRecords } from '../failures.js';
+import { CommitlogError } from '../../errors.js';
+import { refusesRecords } from '../../failures.js';
+import type { GroupProducer } from '../world.js';
 import { callOutput, type OutputCall, type OutputComponents, type OutputWorker } from './output-calls.js';
-import type { GroupProducer } from './world.js';
 
 export interface GroupOutputInit {
   readonly group: string;

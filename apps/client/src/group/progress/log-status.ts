@@ -1,7 +1,7 @@
 import { cutErrorText, type groupsV1, type Progress, retryErrorsMax, type WaitReason } from '@commitlog/api/client';
 import type { Clock } from '@commitlog/runtime';
-import type { FailedRecord } from '../public/consumer.js';
-import { describeThrown } from '../thrown.js';
+import type { FailedRecord } from '../../public/consumer.js';
+import { describeThrown } from '../../thrown.js';
 import type { Retries } from './retries.js';
 
 /** Length of all error texts in a call. Thousands of logs may fail at once. */

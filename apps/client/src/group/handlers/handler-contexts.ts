@@ -1,5 +1,5 @@
 import type { groupsV1 } from '@commitlog/api/client';
-import type { HandlerContext } from '../public/handler.js';
+import type { HandlerContext } from '../../public/handler.js';
 import type { HandlerCall } from './handler-calls.js';
 
 /**

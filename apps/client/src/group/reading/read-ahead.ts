@@ -1,9 +1,9 @@
 import { Backoff, Queue, sleep } from '@commitlog/runtime';
-import type { CommitlogError } from '../errors.js';
-import type { StoredBatch } from '../read/stream.js';
-import { Changes } from '../waiting/changes.js';
+import type { CommitlogError } from '../../errors.js';
+import type { StoredBatch } from '../../read/stream.js';
+import { Changes } from '../../waiting/changes.js';
+import type { BatchSource, GroupWorld } from '../world.js';
 import type { ReadTurn, ReadTurns } from './read-turns.js';
-import type { BatchSource, GroupWorld } from './world.js';
 
 /** Memory for batches that were read and not processed yet. All logs of a consumer share it. */
 export class ReadBudget {

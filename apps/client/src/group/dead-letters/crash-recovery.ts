@@ -1,13 +1,13 @@
 import type { groupsV1 } from '@commitlog/api/client';
 import type { RecordView } from '@commitlog/record';
 import type { Timer } from '@commitlog/runtime';
-import { wantedOf } from '../read/log-reading.js';
-import type { StoredBatch } from '../read/stream.js';
+import { wantedOf } from '../../read/log-reading.js';
+import type { StoredBatch } from '../../read/stream.js';
+import type { GatedLog, HandlerGate } from '../handlers/handler-gate.js';
+import type { LogWork } from '../membership/member.js';
+import type { Processor } from '../processor.js';
+import type { GroupWorld } from '../world.js';
 import type { Attempts, AttemptsWorker } from './attempts.js';
-import type { GatedLog, HandlerGate } from './handler-gate.js';
-import type { LogWork } from './member.js';
-import type { Processor } from './processor.js';
-import type { GroupWorld } from './world.js';
 
 /** What the search needs of its `LogWorker`. */
 interface RecoveringWorker extends AttemptsWorker, GatedLog {

@@ -1,5 +1,5 @@
 import type { groupsV1 } from '@commitlog/api/client';
-import type { Processor } from './processor.js';
+import type { Processor } from '../processor.js';
 import type { ProgressSaves } from './progress-saves.js';
 import type { Retries } from './retries.js';
 

@@ -1,12 +1,12 @@
 import { type ApiError, fromStatus, type groupsV1, keptJobsMax } from '@commitlog/api/client';
 import type { Timer } from '@commitlog/runtime';
-import { CommitlogError } from '../errors.js';
-import { isPassing, toCommitlogError } from '../failures.js';
-import { Changes } from '../waiting/changes.js';
+import { CommitlogError } from '../../errors.js';
+import { isPassing, toCommitlogError } from '../../failures.js';
+import { Changes } from '../../waiting/changes.js';
+import { type CallRoom, mostCrowdedFirst } from '../progress/progress-saves.js';
+import type { GroupWorld } from '../world.js';
 import type { KeptJobs } from './kept-jobs.js';
-import { type CallRoom, mostCrowdedFirst } from './progress-saves.js';
 import type { GroupSyncs, SyncedMember } from './syncs.js';
-import type { GroupWorld } from './world.js';
 
 /** What a call says of a log besides its cursor. */
 export type LogReport = Partial<Omit<groupsV1.HeldLog, 'logId' | 'epoch' | 'cursor' | 'skipped' | 'isReleased'>>;

@@ -2,14 +2,14 @@ import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
 import type { WaitReason } from '@commitlog/api/client';
 import { isTombstone, type RecordInput, type RecordView } from '@commitlog/record';
-import { requireRecordFields, sizeOf } from '../append/batch-records.js';
-import { CommitlogError } from '../errors.js';
-import type { Codec } from '../public/codec.js';
-import type { HandlerContext, OutputRecord, TransformOutput } from '../public/handler.js';
-import { encodeRecord, type LogRecord, type Tombstone, tombstoneOf } from '../public/record.js';
-import { decode, wantedOf } from '../read/log-reading.js';
-import type { StoredBatch } from '../read/stream.js';
-import type { Processor, ResultHooks } from './processor.js';
+import { requireRecordFields, sizeOf } from '../../append/batch-records.js';
+import { CommitlogError } from '../../errors.js';
+import type { Codec } from '../../public/codec.js';
+import type { HandlerContext, OutputRecord, TransformOutput } from '../../public/handler.js';
+import { encodeRecord, type LogRecord, type Tombstone, tombstoneOf } from '../../public/record.js';
+import { decode, wantedOf } from '../../read/log-reading.js';
+import type { StoredBatch } from '../../read/stream.js';
+import type { Processor, ResultHooks } from '../processor.js';
 import type { StepWriter } from './step-writer.js';
 import {
   type Handled,

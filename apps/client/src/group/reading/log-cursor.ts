@@ -1,6 +1,6 @@
 import { type groupsV1, slotCount, slotsIn } from '@commitlog/api/client';
 import { Queue } from '@commitlog/runtime';
-import type { LogWork } from './member.js';
+import type { LogWork } from '../membership/member.js';
 import type { Gap } from './read-ahead.js';
 
 export interface LogCursorComponents {

@@ -1,9 +1,9 @@
 import type { groupsV1 } from '@commitlog/api/client';
 import { Backoff, type Timer } from '@commitlog/runtime';
-import { CommitlogError } from '../errors.js';
-import { limitErrorTexts } from './log-status.js';
-import { type CallRoom, mostCrowdedFirst } from './progress-saves.js';
-import type { GroupWorld } from './world.js';
+import { CommitlogError } from '../../errors.js';
+import { limitErrorTexts } from '../progress/log-status.js';
+import { type CallRoom, mostCrowdedFirst } from '../progress/progress-saves.js';
+import type { GroupWorld } from '../world.js';
 
 /** Interval between calls until the cluster has named one, in ms. */
 const everyMsDefault = 1000;

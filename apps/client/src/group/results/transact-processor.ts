@@ -1,15 +1,16 @@
 import type { WaitReason } from '@commitlog/api/client';
 import { Backoff, sleep } from '@commitlog/runtime';
-import { CommitlogError } from '../errors.js';
-import { invalid, isFinal, namesPartitions, refusesRecords } from '../failures.js';
-import type { Codec } from '../public/codec.js';
-import type { HandlerContext } from '../public/handler.js';
-import type { LogRecord } from '../public/record.js';
-import type { TransactOutput } from '../public/transactions.js';
-import { decode, wantedOf } from '../read/log-reading.js';
-import type { StoredBatch } from '../read/stream.js';
-import type { EncodedPart } from '../transaction/routed-parts.js';
-import type { Processor } from './processor.js';
+import { CommitlogError } from '../../errors.js';
+import { invalid, isFinal, namesPartitions, refusesRecords } from '../../failures.js';
+import type { Codec } from '../../public/codec.js';
+import type { HandlerContext } from '../../public/handler.js';
+import type { LogRecord } from '../../public/record.js';
+import type { TransactOutput } from '../../public/transactions.js';
+import { decode, wantedOf } from '../../read/log-reading.js';
+import type { StoredBatch } from '../../read/stream.js';
+import type { EncodedPart } from '../../transaction/routed-parts.js';
+import type { Processor } from '../processor.js';
+import type { GroupWorld } from '../world.js';
 import {
   type Step,
   type StepOutcome,
@@ -18,7 +19,6 @@ import {
   type StepsComponents,
   type StepsWorker,
 } from './steps.js';
-import type { GroupWorld } from './world.js';
 
 /** What a `TransactProcessor` needs of its `LogWorker`. */
 interface TransactWorker extends StepsWorker {
