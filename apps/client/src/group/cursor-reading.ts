@@ -204,7 +204,9 @@ export class CursorReading<T> implements Reading<T> {
     this.#member = new Member(
       { id, group, logs: [log], from, matchesDeadLetters: false },
       {
-        ...{ world, syncs, begin: (assigned) => this.#begin(assigned) },
+        world,
+        syncs,
+        begin: (assigned) => this.#begin(assigned),
         onSynced: () => {
           this.#trouble = undefined;
           this.#changes.notify();

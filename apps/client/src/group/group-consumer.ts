@@ -173,7 +173,9 @@ export class GroupConsumer<T> implements Consumer<T> {
       return output;
     });
     const components = {
-      ...{ world, finder, fail: this.#fail },
+      world,
+      finder,
+      fail: this.#fail,
       calls: { open: new TaskLimit(outputCallsMax.open), append: new TaskLimit(outputCallsMax.append) },
       onError: (error: CommitlogError) => this.#events.callFailed(error),
       warn: (error: CommitlogError) => this.#events.warn(error),
@@ -319,7 +321,8 @@ export class GroupConsumer<T> implements Consumer<T> {
         sharesKeys: lanes?.isShared,
       },
       {
-        ...{ world, syncs },
+        world,
+        syncs,
         begin: (assigned) => this.#observer.detached(() => this.#begin(assigned, use)),
         onSynced: (state) => this.#synced(state),
         onError: (error, isFinal) => (isFinal ? this.#fail(error) : this.#events.syncFailed(error)),

@@ -295,7 +295,10 @@ function logOf({
   progress,
 }: groupsV1.GroupLog): GroupLogDescription {
   return {
-    ...{ log, logId, ...(memberId !== '' && { memberId }), cursor: Number(cursor) },
+    log,
+    logId,
+    ...(memberId !== '' && { memberId }),
+    cursor: Number(cursor),
     ...(sharedBy !== undefined && { sharedBy: sharedBy.ids }),
     ...(endOffset !== undefined && { end: Number(endOffset) }),
     ...(lag !== undefined && { lag: Number(lag) }),

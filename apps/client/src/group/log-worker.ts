@@ -132,7 +132,8 @@ export class LogWorker implements LogWork {
     this.#gate = gate;
     this.recovery = assigned.losses ? components.recoveryOf(this, gate) : undefined;
     this.#calls = new HandlerCalls(assigned.log, components.limits, {
-      ...{ clock: world.clock, onError: components.onError },
+      clock: world.clock,
+      onError: components.onError,
       onEnded: (call) => {
         this.contexts.ended(call);
         // A handler that has timed out may still run, and end the process.

@@ -88,8 +88,18 @@ export function checkedSettings<T>(settings: WorkerSettings<T>, defaultCodec: Co
   requireCodec(codec, 'decode');
   if (!isPlain(on)) throw invalid(`on: expected an object with callbacks, got ${inspect(on)}`);
   return {
-    ...{ group, logs, codec, maxAttempts, prefetchBytes, retryMs, deadLetterLog, readsDeadLetters, on },
-    ...{ slowHandlerMs, handlerTimeoutMs, closeTimeoutMs },
+    group,
+    logs,
+    codec,
+    maxAttempts,
+    prefetchBytes,
+    retryMs,
+    deadLetterLog,
+    readsDeadLetters,
+    on,
+    slowHandlerMs,
+    handlerTimeoutMs,
+    closeTimeoutMs,
     from: wireFrom(from),
     lanes: lanesOf(concurrency),
     maxHandlers,

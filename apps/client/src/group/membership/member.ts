@@ -186,13 +186,21 @@ export class Member implements SyncedMember {
     });
     this.#isLeavingSent = this.#isLeaving;
     return {
-      ...{ group, memberId, logs: [...logs], from, held, matchesDeadLetters, outputLog, takesReplays },
+      group,
+      memberId,
+      logs: [...logs],
+      from,
+      held,
+      matchesDeadLetters,
+      outputLog,
+      takesReplays,
       acceptsGaps: true,
       progressFormat: this.#init.progressFormat,
       takesNotes: this.#init.progressFormat !== undefined,
       sharesKeys: this.#sharesKeys,
       ...this.#reportKept(),
-      ...{ isLeaving: this.#isLeaving, host: this.#with.world.host },
+      isLeaving: this.#isLeaving,
+      host: this.#with.world.host,
     };
   }
 
