@@ -1,7 +1,12 @@
-import { createHmac } from 'node:crypto';
+import { hkdfSync } from 'node:crypto';
 
-/** HKDF with SHA-256 (RFC 5869), limited to one block of 32 bytes. */
+const keyBytes = 32;
+
+/**
+ * HKDF with SHA-256 (RFC 5869).
+ *
+ * @param info at most 1,024 bytes in UTF-8, which is enough for the longest name of a cluster
+ */
 export function deriveKey(secret: Uint8Array, salt: Uint8Array, info: string): Uint8Array {
-  const extracted = createHmac('sha256', salt).update(secret).digest();
-  return createHmac('sha256', extracted).update(info).update(Uint8Array.of(1)).digest();
+  return new Uint8Array(hkdfSync('sha256', secret, salt, info, keyBytes));
 }
