@@ -8,7 +8,7 @@ import {
   type TextMapSetter,
   trace,
 } from '@opentelemetry/api';
-import { type GrpcCodeName, grpcCodes } from '../grpc-code.js';
+import type { GrpcCodeName } from '../grpc-code.js';
 import type { CallObserver } from './observer.js';
 
 const getter: TextMapGetter<Metadata> = {
@@ -43,9 +43,6 @@ export function tracing(): CallObserver {
       'rpc.system.name': 'grpc',
       'rpc.method': method,
       ...(isServer && addressOf('client', peer)),
-      // Names from conventions before 1.38, for existing dashboards.
-      'rpc.system': 'grpc',
-      'rpc.service': method.split('/')[0]!,
     };
     const kind = isServer ? SpanKind.SERVER : SpanKind.CLIENT;
     const span = tracer.startSpan(method, { kind, attributes }, parent);
@@ -57,7 +54,6 @@ export function tracing(): CallObserver {
         // A channel's target may stand for many servers, one of which is chosen after the start.
         if (serverAddress !== undefined) span.setAttributes(addressOf('server', serverAddress));
         span.setAttribute('rpc.response.status_code', code);
-        span.setAttribute('rpc.grpc.status_code', grpcCodes[code]);
         if (error !== undefined) span.setAttribute('commitlog.error.code', error.reason);
         if (isServer ? serverErrors.has(code) : code !== 'OK') {
           span.setAttribute('error.type', code);

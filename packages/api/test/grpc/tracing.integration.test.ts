@@ -133,10 +133,6 @@ describe.each([
       'rpc.system.name': 'grpc',
       'rpc.method': 'log.v1.Log/Produce',
       'rpc.response.status_code': 'OK',
-      // Names of older conventions.
-      'rpc.system': 'grpc',
-      'rpc.service': 'log.v1.Log',
-      'rpc.grpc.status_code': 0,
     };
     expect(spans[0]!.attributes).toEqual({ ...common, 'server.address': host, 'server.port': Number(port) });
     expect(spans[1]!.attributes).toEqual({
@@ -154,7 +150,6 @@ describe.each([
     await failureOf(log.produce(produceRequest('x')));
     const outOfRange = {
       'rpc.response.status_code': 'OUT_OF_RANGE',
-      'rpc.grpc.status_code': 11,
       'commitlog.error.code': 'OFFSET_OUT_OF_RANGE',
     };
     const [client, server, , broken] = spans;
