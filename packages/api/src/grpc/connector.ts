@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { type Client, experimental } from '@grpc/grpc-js';
 import { nameNoAddress } from './client-tls.js';
 import { dial } from './dial.js';
-import { hasInternals, requireInternals } from './internals.js';
+import { requireInternals } from './internals.js';
 import { closeWhenSilent, type SilenceLimit } from './silence.js';
 import { explained, tlsRequired, usesTls } from './tls-handshake-error.js';
 
@@ -12,7 +12,7 @@ export const handshakeMsMax = 5000;
 
 /**
  * Members of grpc-js 1.14.7 that this file uses although they are not in its API.
- * connector.integration.test.ts fails when they change.
+ * internals.integration.test.ts fails when they change.
  */
 interface Internals {
   readonly internalChannel: {
@@ -45,13 +45,6 @@ interface Transport {
   handleDisconnect(): void;
 }
 
-const connectorMembers = {
-  'connector.connect': 'function',
-  'connector.tcpConnect': 'function',
-  'connector.shutdown': 'function',
-} as const;
-const transportMembers = { session: 'object', 'activeCalls.size': 'number', handleDisconnect: 'function' } as const;
-
 export interface BoundsInit extends SilenceLimit {
   /** Ends connection attempts. */
   readonly signal: AbortSignal;
@@ -79,9 +72,7 @@ export function boundConnections(client: Client, init: BoundsInit): void {
   pool.getOrCreateSubchannel = (...args) => {
     const subchannel = getOrCreate(...args);
     if (subchannel.connector instanceof BoundedConnector) return subchannel;
-    if (hasInternals('a subchannel of grpc-js', subchannel, connectorMembers)) {
-      subchannel.connector = new BoundedConnector(subchannel.connector, init);
-    }
+    subchannel.connector = new BoundedConnector(subchannel.connector, init);
     return subchannel;
   };
 }
@@ -136,7 +127,7 @@ class BoundedConnector {
     });
     try {
       const transport = await Promise.race([attempt.connect(...args), late]);
-      if (hasInternals('a transport of grpc-js', transport, transportMembers)) watch(address, transport, this.#init);
+      watch(address, transport, this.#init);
       errors.delete(address);
       return transport;
     } catch (error) {

@@ -1,6 +1,5 @@
 import { finished, type Readable } from 'node:stream';
 import { ApiError } from '../errors.js';
-import { hasInternals } from './internals.js';
 
 /**
  * Number of messages to decode ahead of the reader. Node's default of 16 would be 32 MiB for each
@@ -64,6 +63,5 @@ export async function* incoming<T>(stream: Readable, reason: () => Error | undef
 
 /** Node has no option for this after a stream is created. */
 function limitReadAhead(stream: Readable): void {
-  if (!hasInternals('a stream of Node.js', stream, { '_readableState.highWaterMark': 'number' })) return;
   (stream as unknown as { _readableState: { highWaterMark: number } })._readableState.highWaterMark = messagesAheadMax;
 }

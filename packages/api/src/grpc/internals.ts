@@ -10,32 +10,15 @@ export type Members = Readonly<Record<string, 'function' | 'object' | 'number'>>
  * @throws Error if a member is missing
  */
 export function requireInternals(owner: string, object: unknown, members: Members): void {
-  const problem = problemOf(owner, object, members);
-  if (problem !== undefined) throw new Error(problem);
-}
-
-const warned = new Set<string>();
-
-/** For members that have a fallback. The process gets one warning if a member is missing. */
-export function hasInternals(owner: string, object: unknown, members: Members): boolean {
-  const problem = problemOf(owner, object, members);
-  if (problem === undefined) return true;
-  if (!warned.has(problem)) process.emitWarning(problem, { code: 'COMMITLOG_MISSING_INTERNAL' });
-  warned.add(problem);
-  return false;
-}
-
-function problemOf(owner: string, object: unknown, members: Members): string | undefined {
   for (const [path, type] of Object.entries(members)) {
     const member = path
       .split('.')
       .reduce((parent, name) => (parent as Record<string, unknown> | undefined)?.[name], object);
     const found = member === null ? 'null' : typeof member;
     if (found === type) continue;
-    return (
+    throw new Error(
       `expected the ${type} ${path} in ${owner}, found ${found}: ` +
-      'use a supported version of Node.js, and do not override the dependencies of Commitlog'
+        'use a supported version of Node.js, and do not override the dependencies of Commitlog',
     );
   }
-  return undefined;
 }

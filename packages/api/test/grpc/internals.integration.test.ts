@@ -45,53 +45,26 @@ describe('refuses to start', () => {
   });
 });
 
-describe('falls back with one warning', () => {
-  async function expectFallback(name: string, work: () => Promise<void> | void): Promise<void> {
-    const warn = vi.fn<() => void>();
-    replace(process, 'emitWarning', warn);
-    await work();
-    await work();
-    expect(warn.mock.calls).toEqual([[expect.stringContaining(name), { code: 'COMMITLOG_MISSING_INTERNAL' }]]);
-  }
-
-  async function produce(): Promise<void> {
+describe('finds the members that are used without a check', () => {
+  it('of a connector and its transport', async () => {
+    const connector = Http2SubchannelConnector.prototype;
+    const connect = vi.spyOn(connector, 'connect');
+    const tcpConnect = vi.spyOn(connector as unknown as { tcpConnect(): unknown }, 'tcpConnect');
+    onTestFinished(() => void vi.restoreAllMocks());
     const { target } = await serve(memoryLog());
-    expect(await logClient(target).produce(produceRequest('tea'))).toMatchObject({ offset: 0n });
-  }
-
-  const connector = Http2SubchannelConnector.prototype;
-  type Connect = (...args: unknown[]) => Promise<object>;
-  const connect = Reflect.get(connector, 'connect') as Connect;
-
-  it('if a connector has no tcpConnect', async () => {
-    const tcpConnect: unknown = Reflect.get(connector, 'tcpConnect');
-    replace(connector, 'tcpConnect');
-    replace(connector, 'connect', function (this: object, ...args: unknown[]) {
-      return connect.apply(Object.assign(Object.create(this), { tcpConnect }), args);
-    });
-    await expectFallback('connector.tcpConnect', produce);
+    await logClient(target).produce(produceRequest('tea'));
+    // Our own `tcpConnect`, which has the time limits, has taken its place.
+    expect(tcpConnect).not.toHaveBeenCalled();
+    expect(typeof connector.shutdown).toBe('function');
+    const transport = await connect.mock.results[0]!.value;
+    expect(transport.session.request).toBeTypeOf('function');
+    expect(transport.activeCalls).toBeInstanceOf(Set);
+    expect(transport.handleDisconnect).toBeTypeOf('function');
   });
 
-  it('if a transport has no session', async () => {
-    replace(connector, 'connect', async function (this: object, ...args: unknown[]) {
-      return hiding(await connect.apply(this, args), 'session');
-    });
-    await expectFallback('session', produce);
+  it('of a stream', async () => {
+    const stream = Readable.from([1, 2], { highWaterMark: 16 });
+    expect(await drain(incoming(stream, () => undefined))).toEqual([1, 2]);
+    expect(stream.readableHighWaterMark).toBe(1);
   });
-
-  it('if a stream has no state', () =>
-    expectFallback('_readableState', async () => {
-      const stream = hiding(Readable.from([1, 2]), '_readableState');
-      expect(await drain(incoming(stream, () => undefined))).toEqual([1, 2]);
-    }));
 });
-
-/** The same object with a member that only its own methods see, as if that had become private. */
-function hiding<T extends object>(object: T, name: string): T {
-  return new Proxy(object, {
-    get(target, key) {
-      const member: unknown = key === name ? undefined : Reflect.get(target, key);
-      return typeof member === 'function' ? member.bind(target) : member;
-    },
-  });
-}
