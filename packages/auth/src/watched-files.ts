@@ -1,4 +1,4 @@
-import { type Clock, type Files, isError, repeat, sleep, type Timer } from '@commitlog/runtime';
+import { type Clock, type Files, isError, repeat, sleep, TaskLimit, type Timer } from '@commitlog/runtime';
 import { AuthError, wordsOf } from './errors.js';
 import { readSmallFile, type SmallFile } from './small-file.js';
 
@@ -55,10 +55,8 @@ export class WatchedFiles {
   /** The reason for which `#judged` was refused. */
   #refusedFor: string | undefined;
   #timer: Timer | undefined;
-  /**
-   * Settles when the work under way is done: files are read and applied by one caller at a time.
-   */
-  #turn: Promise<unknown> = Promise.resolve();
+  /** Files are read and applied by one caller at a time. */
+  readonly #turns = new TaskLimit(1);
 
   constructor(settings: WatchedFilesSettings, components: WatchedFilesComponents) {
     this.#settings = settings;
@@ -67,7 +65,7 @@ export class WatchedFiles {
 
   /** Reads the files for the first time. @throws errors of reading and applying */
   load(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#turns.run(async () => {
       const look = await this.#look();
       await this.#applyWhole(look);
       this.#judged = look;
@@ -82,9 +80,9 @@ export class WatchedFiles {
   async reload(): Promise<boolean> {
     // A network file system may report an old version.
     this.#versions = undefined;
-    const unsettledMs = await this.#inTurn(async () => this.#unsettledMs(await this.#look()));
+    const unsettledMs = await this.#turns.run(async () => this.#unsettledMs(await this.#look()));
     if (unsettledMs > 0) await sleep(unsettledMs, this.#components.clock);
-    return this.#inTurn(async () => {
+    return this.#turns.run(async () => {
       const look = await this.#look();
       // Changed again: the next poll or reload takes care of it.
       return this.#unsettledMs(look) > 0 ? false : this.#judge(look);
@@ -92,7 +90,7 @@ export class WatchedFiles {
   }
 
   start(): void {
-    const poll = (): Promise<void> => this.#inTurn(() => this.#poll());
+    const poll = (): Promise<void> => this.#turns.run(() => this.#poll());
     this.#timer ??= repeat({ everyMs: this.#settings.pollMs }, this.#components.clock, poll);
   }
 
@@ -100,13 +98,7 @@ export class WatchedFiles {
   async stop(): Promise<void> {
     this.#timer?.cancel();
     this.#timer = undefined;
-    await this.#turn;
-  }
-
-  #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
-    const result = this.#turn.then(work);
-    this.#turn = result.catch(() => {});
-    return result;
+    await this.#turns.run(async () => {});
   }
 
   async #poll(): Promise<void> {

@@ -1,4 +1,4 @@
-import type { OpenFile } from '@commitlog/runtime';
+import { type OpenFile, TaskLimit } from '@commitlog/runtime';
 import type { LogDirectory } from './directory.js';
 import { LogError } from './errors.js';
 import type { Fence } from './fence.js';
@@ -24,7 +24,7 @@ export class HardStateFile {
   /** The copy to write first. It is never the only good one. */
   #firstCopy: number;
   readonly #hasStale: boolean;
-  #saving: Promise<unknown> = Promise.resolve();
+  readonly #turns = new TaskLimit(1);
 
   /** @param stale the copy that is not the newest, 0 or 1; −1 if both are */
   private constructor(directory: LogDirectory, fence: Fence, file: OpenFile, newest: HardStateCopy, stale: number) {
@@ -108,25 +108,20 @@ export class HardStateFile {
   async save(state: HardState): Promise<void> {
     // Copy it, because the caller may change the object before its turn comes.
     const copy = { ...state };
-    const saved = this.#saving.then(() => this.#writeBoth(copy));
-    this.#saving = saved.catch(() => {});
-    await saved;
+    await this.#turns.run(() => this.#writeBoth(copy));
   }
 
   /** Closes the file after the saves in progress. The next save opens it again. */
   async rest(): Promise<void> {
-    const rested = this.#saving.then(async () => {
+    await this.#turns.run(async () => {
       const file = this.#file;
       this.#file = undefined;
       await letGo(file);
     });
-    this.#saving = rested.catch(() => {});
-    await rested;
   }
 
   async close(): Promise<void> {
-    await this.#saving;
-    await this.#file?.close();
+    await this.#turns.run(async () => await this.#file?.close());
   }
 
   async #writeBoth(state: HardState): Promise<void> {

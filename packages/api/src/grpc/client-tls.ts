@@ -7,6 +7,7 @@ import {
   type SecureContext,
   TLSSocket,
 } from 'node:tls';
+import { TaskLimit } from '@commitlog/runtime';
 import { ChannelCredentials } from '@grpc/grpc-js';
 import { warn } from './failures.js';
 import { requireInternals } from './internals.js';
@@ -51,7 +52,7 @@ export class ClientTls extends ChannelCredentials {
   readonly #load: () => Promise<TlsMaterial>;
   readonly #init: ClientTlsInit;
   #context: SecureContext;
-  #reloading: Promise<void> = Promise.resolve();
+  readonly #reloads = new TaskLimit(1);
   readonly #timers: NodeJS.Timeout[] = [];
   /** Open connections, and the server of each. */
   readonly #connections = new Map<TLSSocket, Server>();
@@ -79,13 +80,9 @@ export class ClientTls extends ChannelCredentials {
   /** @throws TlsMaterialError, or errors of `load`. The previous certificates stay in use */
   reload(): Promise<void> {
     // In sequence, so that the latest files win.
-    const reloaded = this.#reloading.then(() => this.#reload());
-    this.#reloading = reloaded.catch(() => {});
-    return reloaded;
-  }
-
-  async #reload(): Promise<void> {
-    this.#context = contextOf(await this.#load());
+    return this.#reloads.run(async () => {
+      this.#context = contextOf(await this.#load());
+    });
   }
 
   /** Checks the server of every open connection, and closes those that fail. */

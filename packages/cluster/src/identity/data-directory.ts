@@ -1,6 +1,6 @@
 import { peerProtocol } from '@commitlog/api/peer';
 import { Reserve, SideFile } from '@commitlog/replicated-log';
-import type { Files, Lock, Random } from '@commitlog/runtime';
+import { type Files, type Lock, type Random, TaskLimit } from '@commitlog/runtime';
 import * as z from 'zod';
 import { AgentError } from '../errors.js';
 
@@ -80,7 +80,7 @@ export class DataDirectory {
   readonly #file: SideFile;
   readonly #lock: Lock;
   #identity: Identity | undefined;
-  #changing: Promise<void> = Promise.resolve();
+  readonly #changes = new TaskLimit(1);
 
   private constructor(path: string, file: SideFile, lock: Lock, found: Identity | undefined) {
     this.path = path;
@@ -146,9 +146,7 @@ export class DataDirectory {
 
   /** Changes some values of the identity, after the changes before. Resolves when it is durable. */
   change(values: Partial<Identity>): Promise<void> {
-    const changed = this.#changing.then(() => this.save({ ...this.#identity!, ...values }));
-    this.#changing = changed.catch(() => {});
-    return changed;
+    return this.#changes.run(() => this.save({ ...this.#identity!, ...values }));
   }
 
   close(): Promise<void> {

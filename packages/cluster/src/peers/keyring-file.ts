@@ -3,7 +3,16 @@ import { dirname } from 'node:path';
 import { ApiError } from '@commitlog/api';
 import { WatchedFiles } from '@commitlog/auth/server';
 import { Keyring, keyBytes, MembershipError } from '@commitlog/membership';
-import { type Clock, decodeText, exposureOf, type Files, hasErrorCode, isError, replaceFile } from '@commitlog/runtime';
+import {
+  type Clock,
+  decodeText,
+  exposureOf,
+  type Files,
+  hasErrorCode,
+  isError,
+  replaceFile,
+  TaskLimit,
+} from '@commitlog/runtime';
 import { AgentError } from '../errors.js';
 
 /** Maximum size of a keyring file, far more than a rotation needs. */
@@ -43,7 +52,8 @@ export class KeyringFile {
   readonly #path: string;
   readonly #files: Files;
   #keys: readonly Buffer[];
-  #turn: Promise<unknown> = Promise.resolve();
+  /** Runs changes one after the other, so that none is lost. */
+  readonly #turns = new TaskLimit(1);
 
   private constructor(path: string, files: Files, keys: readonly Buffer[]) {
     this.#path = path;
@@ -72,7 +82,7 @@ export class KeyringFile {
    * @throws AgentError, MembershipError as `open` does, and keeps the previous keys
    */
   reload(): Promise<void> {
-    return this.#inTurn(async () => this.#take(keysOf(await readLines(this.#path, this.#files))));
+    return this.#turns.run(async () => this.#take(keysOf(await readLines(this.#path, this.#files))));
   }
 
   /**
@@ -98,7 +108,7 @@ export class KeyringFile {
    *   cannot be read or written. Then nothing has changed
    */
   change(change: KeyChange): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#turns.run(async () => {
       try {
         const before = await readLines(this.#path, this.#files);
         const lines = changed(before, change);
@@ -115,13 +125,6 @@ export class KeyringFile {
         throw asRefusal(error, this.#path);
       }
     });
-  }
-
-  /** Runs changes one after the other, so that none is lost. */
-  #inTurn(run: () => Promise<void>): Promise<void> {
-    const done = this.#turn.then(run);
-    this.#turn = done.catch(() => {});
-    return done;
   }
 
   #take(keys: readonly Buffer[]): void {

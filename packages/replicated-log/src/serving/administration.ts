@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer';
 import { LogError, type LogPosition, origin } from '@commitlog/log';
 import type { RaftGroup } from '@commitlog/raft';
 import { indexOf } from '@commitlog/record';
+import { TaskLimit } from '@commitlog/runtime';
 import type { LogAppender } from '../append/log-appender.js';
 import type { ReadableLog } from '../carried/carried-batches.js';
 import { damaged, ReplicatedLogError } from '../errors.js';
@@ -53,7 +54,7 @@ const metadataBytesMax = 64 * 1024;
 /** Operations for administrators of a log, in addition to those for producers and consumers. */
 export class Administration {
   readonly #with: AdministrationComponents;
-  #changing: Promise<unknown> = Promise.resolve();
+  readonly #changes = new TaskLimit(1);
 
   constructor(components: AdministrationComponents) {
     this.#with = components;
@@ -61,9 +62,7 @@ export class Administration {
 
   /** Sequential, because each change depends on the result of the one before. */
   changeMetadata(change: (current: string) => string): Promise<void> {
-    const changed = this.#changing.then(() => this.#change(change));
-    this.#changing = changed.catch(() => {});
-    return changed;
+    return this.#changes.run(() => this.#change(change));
   }
 
   async #change(change: (current: string) => string): Promise<void> {

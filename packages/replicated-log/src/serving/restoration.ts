@@ -13,7 +13,7 @@ import {
   stampBatch,
 } from '@commitlog/record';
 import { batchWithin } from '@commitlog/record/format';
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, TaskLimit } from '@commitlog/runtime';
 import type { LogAppender } from '../append/log-appender.js';
 import type { BatchFormat } from '../entries/batch-format.js';
 import { encodeSwitch } from '../entries/switch-batch.js';
@@ -66,7 +66,7 @@ const noStamp = { index: 0, term: 0, baseOffset: 0, appendTime: 0 } as const;
  */
 export class Restoration {
   readonly #with: RestorationComponents;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #steps = new TaskLimit(1);
 
   constructor(components: RestorationComponents) {
     this.#with = components;
@@ -76,10 +76,7 @@ export class Restoration {
   async step(step: RestoreStep): Promise<number> {
     // On a former leader that is cut off, the previous step may never end.
     this.#requireLeader(this.#with.group.term);
-    const done = this.#last.then(() => this.#step(step));
-    // The caller gets the error.
-    this.#last = done.catch(() => {});
-    return await done;
+    return await this.#steps.run(() => this.#step(step));
   }
 
   async #step(step: RestoreStep): Promise<number> {

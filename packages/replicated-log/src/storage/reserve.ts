@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { isNoSpace } from '@commitlog/log';
-import { type Files, hasErrorCode, type OpenFile, removeIfThere } from '@commitlog/runtime';
+import { type Files, hasErrorCode, type OpenFile, removeIfThere, TaskLimit } from '@commitlog/runtime';
 import { writeNew } from './side-file.js';
 
 /** Sufficient for several new segments, a small manifest, and thousands of small entries. */
@@ -52,7 +52,7 @@ export class Reserve {
   #copyBytes = 0;
   #isRewritten = false;
   /** Runs one operation at a time. */
-  #turn: Promise<unknown> = Promise.resolve();
+  readonly #turns = new TaskLimit(1);
 
   constructor(
     directory: string,
@@ -77,7 +77,7 @@ export class Reserve {
    * @returns whether the reserve is complete; false while the disk is full
    */
   async fill(): Promise<boolean> {
-    return this.#isWhole || (await this.#inTurn(() => this.#fill()));
+    return this.#isWhole || (await this.#turns.run(() => this.#fill()));
   }
 
   /** The part for hard states, manifests and small snapshots, which other writes must leave. */
@@ -103,7 +103,7 @@ export class Reserve {
    */
   async surplusBytes(): Promise<number> {
     if (!this.hasSurplus) return 0;
-    const bytes = this.#isWhole ? this.#wholeBytes : await this.#inTurn(() => this.#withFile((file) => file.size()));
+    const bytes = this.#isWhole ? this.#wholeBytes : await this.#turns.run(() => this.#withFile((file) => file.size()));
     return Math.max(0, bytes - this.#neededBytes);
   }
 
@@ -126,7 +126,7 @@ export class Reserve {
     const [manifest, snapshot] = [inWholePieces(manifestBytes), inWholePieces(snapshotBytes)];
     const copies = inWholePieces(copyBytes);
     if (manifest <= this.#manifestBytes && snapshot <= this.#snapshotBytes && copies <= this.#copyBytes) return;
-    await this.#inTurn(async () => {
+    await this.#turns.run(async () => {
       this.#manifestBytes = Math.max(this.#manifestBytes, manifest);
       this.#snapshotBytes = Math.max(this.#snapshotBytes, snapshot);
       this.#copyBytes = Math.max(this.#copyBytes, copies);
@@ -170,7 +170,7 @@ export class Reserve {
 
   /** Runs a write that must not get the space that the reserve has released for others. */
   protectFrom<T>(write: () => Promise<T>): Promise<T> {
-    return this.#inTurn(async () => {
+    return this.#turns.run(async () => {
       await this.#fill();
       return await write();
     });
@@ -183,7 +183,7 @@ export class Reserve {
     } catch (error) {
       if (!isNoSpace(error)) throw error;
     }
-    return await this.#inTurn(async () => {
+    return await this.#turns.run(async () => {
       for (;;) {
         try {
           return await run();
@@ -216,7 +216,7 @@ export class Reserve {
    * @param nowMs time of a monotonic clock; with it, a recent answer is used again
    */
   hasRoom(bytes: number, nowMs?: number): Promise<boolean> {
-    const probe = (): Promise<boolean> => this.#inTurn(() => this.#hasRoom(bytes));
+    const probe = (): Promise<boolean> => this.#turns.run(() => this.#hasRoom(bytes));
     return nowMs === undefined ? probe() : this.#recent('room', nowMs, probe);
   }
 
@@ -339,12 +339,6 @@ export class Reserve {
     } finally {
       await file.close();
     }
-  }
-
-  #inTurn<T>(run: () => Promise<T>): Promise<T> {
-    const done = this.#turn.then(run);
-    this.#turn = done.catch(() => {});
-    return done;
   }
 
   /** Removed at once; after a crash, with the next {@link fill}. */
