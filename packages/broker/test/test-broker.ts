@@ -21,13 +21,19 @@ export class TurningClock extends SimulatedClock {
   }
 }
 
+/** The silent nodes are down, and all others are up. */
+export function livenessWith(isSilent: (node: string) => boolean): BrokerComponents['liveness'] {
+  return { isSilent, isDown: isSilent };
+}
+
 /** The broker of the node n1. The given parts need only the members that the test uses. */
 export function brokerWith(parts: Partial<Record<keyof BrokerComponents, unknown>>): Broker {
   const clock = (parts.clock as Clock | undefined) ?? new TurningClock();
-  const isSilent = parts.isSilent ?? (() => false);
   return new Broker({
     ...{ self: 'n1', clock, wakeup: new Wakeup({ clock }), random: new SeededRandom(`${parts.self}`) },
-    ...{ isSilent, isDown: isSilent, isStopping: () => false, reportUse: async () => {} },
+    liveness: livenessWith(() => false),
+    isStopping: () => false,
+    reportUse: async () => {},
     features: featuresOf(() => peerProtocol.max),
     logs: () => undefined,
     ...parts,

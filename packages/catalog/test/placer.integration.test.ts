@@ -82,7 +82,7 @@ test.each([
       members: () => ['a', 'b', 'd'],
       removed: none,
       draining: none,
-      isUp: (node) => node !== 'c' || isUp,
+      liveness: { isAlive: (node) => node !== 'c' || isUp },
       clock,
       random,
     },

@@ -1,7 +1,7 @@
 import type { Features } from '@commitlog/api/peer';
 import type { Broker, NodeLogs } from '@commitlog/broker';
 import type { Forwarding, Identity, SystemGroup } from '@commitlog/cluster';
-import type { ClusterView, Followers, InSyncReplicas } from '@commitlog/cluster/internal';
+import type { ClusterView, Followers, InSyncReplicas, NodeLiveness } from '@commitlog/cluster/internal';
 import type { KafkaCoordinator } from '@commitlog/groups/internal';
 
 /** What the handlers use of the node that they run on. */
@@ -25,6 +25,6 @@ export interface KafkaNode {
   readonly inSync: Pick<InSyncReplicas, 'recent'>;
   /** The size of the largest batch that the cluster accepts now. */
   readonly batchBytesMax: () => number;
-  /** Whether a node is down or cut off, and not merely slow. */
-  isMissing(node: string): boolean;
+  /** @internal */
+  readonly liveness: Pick<NodeLiveness, 'isMissing'>;
 }

@@ -18,7 +18,7 @@ export interface MetadataComponents {
   readonly clock: Clock;
   readonly node: Pick<
     KafkaNode,
-    'isMissing' | 'features' | 'system' | 'view' | 'removed' | 'followers' | 'inSync' | 'zones'
+    'liveness' | 'features' | 'system' | 'view' | 'removed' | 'followers' | 'inSync' | 'zones'
   >;
   readonly replicaIds: ReplicaIds;
   readonly firstUse: FirstUse;
@@ -136,7 +136,7 @@ export async function knownReplicas(
   return {
     members: nodes.filter((each) => !removed.has(each)),
     idOf: (each) => brokers.idOf(each) || ids.get(each),
-    isMissing: (each) => node.isMissing(each),
+    liveness: node.liveness,
     unreachable: node.followers.unreachable,
     inSyncOf: (group) => sync.of(group)?.inSync,
   };

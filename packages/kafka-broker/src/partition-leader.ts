@@ -1,5 +1,5 @@
 import type { LogLocation } from '@commitlog/broker';
-import { oddUpTo } from '@commitlog/cluster/internal';
+import { type NodeLiveness, oddUpTo } from '@commitlog/cluster/internal';
 import { errorCodes, type ResponseOf } from '@commitlog/kafka';
 import type { KafkaBroker } from './brokers.js';
 
@@ -14,8 +14,7 @@ export interface KnownNodes {
   readonly brokers: ReadonlyMap<string, Pick<KafkaBroker, 'nodeId'>>;
   /** The broker id of a node, also while it is down, and without a listener. */
   readonly idOf: (node: string) => number | undefined;
-  /** Whether a node is down or cut off, and not merely slow. */
-  readonly isMissing: (node: string) => boolean;
+  readonly liveness: Pick<NodeLiveness, 'isMissing'>;
   /** Those that are up, but have no working link to this one. */
   readonly unreachable: readonly string[];
   /** The nodes that are in sync in a Raft group; `undefined` if no leader has reported it. */
@@ -35,7 +34,8 @@ interface Partition extends Partial<LogLocation> {
  */
 export function partitionOf(partitionIndex: number, partition: Partition, known: KnownNodes): PartitionAnswer {
   const { leader = '', nodes = [], term, group, factor } = partition;
-  const { brokers, idOf, isMissing } = known;
+  const { brokers, idOf, liveness } = known;
+  const isMissing = (node: string): boolean => liveness.isMissing(node);
   const inSync = (some: readonly string[]): string[] => inSyncAmong(some, group, known);
   const listening = nodes.filter((node) => brokers.has(node));
   const others = [inSync(listening), listening].find(({ length }) => length > 0) ?? [...brokers.keys()];
@@ -58,14 +58,14 @@ export function partitionOf(partitionIndex: number, partition: Partition, known:
 
 /** Those of a partition's nodes that Kafka's clients are told are in sync. */
 export function inSyncAmong(nodes: readonly string[], group: string | undefined, known: KnownNodes): string[] {
-  const { isMissing, unreachable, inSyncOf } = known;
+  const { liveness, unreachable, inSyncOf } = known;
   // Kafka cannot say "unknown", and an empty list would raise alarms with every new topic.
   const reported = group === undefined ? undefined : inSyncOf(group);
-  return nodes.filter((node) => !isMissing(node) && (reported?.includes(node) ?? !unreachable.includes(node)));
+  return nodes.filter((node) => !liveness.isMissing(node) && (reported?.includes(node) ?? !unreachable.includes(node)));
 }
 
 /** As many nodes as the partition will get, because tools count them to learn the factor. */
-function placeholders(leader: string, factor: number, { members, isMissing }: KnownNodes): readonly string[] {
-  const nodes = new Set([leader, ...members.filter((node) => !isMissing(node)), ...members]);
+function placeholders(leader: string, factor: number, { members, liveness }: KnownNodes): readonly string[] {
+  const nodes = new Set([leader, ...members.filter((node) => !liveness.isMissing(node)), ...members]);
   return [...nodes].slice(0, oddUpTo(Math.min(factor, nodes.size)));
 }

@@ -10,7 +10,7 @@ const known: KnownNodes = {
   unreachable: [],
   inSyncOf: (group) => (group === 'reported' ? ['a', 'plain', 'down'] : undefined),
   idOf: (node) => ids[node],
-  isMissing: (node) => node === 'down' || node === 'lost',
+  liveness: { isMissing: (node) => node === 'down' || node === 'lost' },
 };
 const described = (leader: string | undefined, ...nodes: string[]) =>
   partitionOf(0, { leader, nodes, factor: 3 }, known);

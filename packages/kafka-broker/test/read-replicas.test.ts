@@ -17,7 +17,7 @@ function connectionTo(self: string, { inSync = replicas, down = [] as string[], 
   const node = {
     ...{ zones, removed: new Set(), view: { nodes: () => [...zones.keys()] }, followers: { unreachable: [] } },
     inSync: { recent: async () => ({ of: () => ({ inSync }) }) },
-    isMissing: (each: string) => down.includes(each),
+    liveness: { isMissing: (each: string) => down.includes(each) },
   };
   const replicaIds = { of: async () => new Map([[plain, 9]]) };
   const zoneReaders = { isLeaving: false };

@@ -39,10 +39,10 @@ import {
   type Followers,
   type InSyncReplicas,
   isCutOff,
-  isMissing,
   type LimitUse,
   membershipService,
   type NodeComponents,
+  type NodeLiveness,
   type NodeParts,
   openParts,
   openRepaired,
@@ -130,6 +130,8 @@ export class ClusterNode implements ClientServices {
   /** @internal */
   readonly disk: DiskBudget;
   /** @internal */
+  readonly liveness: NodeLiveness;
+  /** @internal */
   readonly followers: Followers;
   /** @internal */
   readonly inSync: InSyncReplicas;
@@ -166,6 +168,7 @@ export class ClusterNode implements ClientServices {
     this.#parts = parts;
     this.view = parts.view;
     this.disk = parts.diskBudget;
+    this.liveness = parts.liveness;
     this.batchBytesMax = () => batchBytesMaxUnder(log.metadata, founding);
 
     this.logs = this.#newLogs();
@@ -392,13 +395,8 @@ export class ClusterNode implements ClientServices {
     return this.removed.has(this.identity.nodeId);
   }
 
-  /** Whether a node is down or cut off, and not merely slow. */
-  isMissing(node: string): boolean {
-    return isMissing(this.gossip.member(node), this.#parts.host.isHeard(node));
-  }
-
   #newLogs(): NodeLogs {
-    const { identity, system, features, gossip, clocks, wakeup, forwarding, mayAnswer } = this.#parts;
+    const { system, features, gossip, clocks, wakeup, forwarding, liveness } = this.#parts;
     const { directory, quarantine, metrics, clock, random } = this.#with;
     return new NodeLogs(
       { ...nodeLogsSettings(this.#configuration, this.#parts, this.#with), dir: directory.logsPath },
@@ -412,9 +410,8 @@ export class ClusterNode implements ClientServices {
         rewindCursors: (ends) => rewindLogs(ends, { store: system.store, clock, random }),
         catalogClock: clocks.corrected,
         latestMs: () => clocks.latestMs,
-        isUp: (node) => node === identity.nodeId || gossip.member(node)?.status === 'alive',
         sendSeal: sealSender(forwarding),
-        accepted: { mark: quarantine.accepted, askMember: memberAsker(forwarding), mayAnswer },
+        accepted: { mark: quarantine.accepted, askMember: memberAsker(forwarding), liveness },
         announceDisk: (isFull) => gossip.announceDisk(isFull),
       },
     );
@@ -445,10 +442,12 @@ export class ClusterNode implements ClientServices {
   }
 
   #newRemovals(): Removals {
-    const { log, roster, host, wakeup } = this.#parts;
+    const { log, roster, host, liveness, wakeup } = this.#parts;
     return new Removals({
-      ...{ log, roster, wakeup },
-      isSilent: (node) => host.isSilent(node),
+      log,
+      roster,
+      liveness,
+      wakeup,
       sync: () => host.groupOf(defaultLog)?.sync ?? [],
       hasReplicas: (node) => this.logs.hasReplicas(node),
     });
@@ -465,14 +464,13 @@ export class ClusterNode implements ClientServices {
   }
 
   #newBroker(): Broker {
-    const { identity, log, system, features, gossip, host, forwarding, wakeup } = this.#parts;
+    const { identity, log, system, features, liveness, forwarding, wakeup } = this.#parts;
     const { security, metrics, clock, random, logger } = this.#with;
     return new Broker({
       ...{ self: identity.nodeId, main: log, features, forwarding, security, wakeup, clock, random, logger },
       logs: () => this.#namedLogs,
       catalogReplica: () => system.opened!.member,
-      isSilent: (node) => host.isSilent(node),
-      isDown: (node) => host.isSilent(node) || (gossip.member(node) !== undefined && this.isMissing(node)),
+      liveness,
       isStopping: () => this.#departure.hasBegun,
       reportUse: (ids) => system.reportUse(ids),
       observeWait: metrics.observeWait,
@@ -504,12 +502,14 @@ export class ClusterNode implements ClientServices {
   }
 
   #newAlarms(): Alarms {
-    const { log, system, host, clocks, check, isRunning: isUp } = this.#parts;
+    const { log, system, host, clocks, check, liveness } = this.#parts;
     const { logs } = this;
     const alarms = new Alarms(this.#with);
     const main = [{ name: defaultLog }, log] as const;
     alarms.watch(this.followers);
-    alarms.add(() => throttleAlarms({ groups: host.awakeGroups, logs: () => [main, ...logs.replicas.open()], isUp }));
+    alarms.add(() =>
+      throttleAlarms({ groups: host.awakeGroups, logs: () => [main, ...logs.replicas.open()], liveness }),
+    );
     alarms.add(() => {
       const maybeAhead = logs.replicas.open(clocks.corrected.wallMs() + clockToleranceMs);
       return clockAlarms(clocks, [main, ...maybeAhead]);
@@ -534,7 +534,7 @@ export class ClusterNode implements ClientServices {
       zoneOf: (node) => this.zones.get(node),
       syncOfNodes: async () => {
         const behind = await inSync.recentlyBehind();
-        return (node) => !this.isMissing(node) && !behind.includes(node);
+        return (node) => !this.liveness.isMissing(node) && !behind.includes(node);
       },
       sizes: this.#sizes,
       quotas: quotaHandlers({
@@ -566,7 +566,7 @@ export class ClusterNode implements ClientServices {
 
   /** The service with which operators compare and recover replicas, and the one that it asks. */
   #replicaServices(): Pick<ClusterNode, 'replicasService' | 'inspectionService'> {
-    const { identity, system, features, forwarding, mayAnswer } = this.#parts;
+    const { identity, system, features, forwarding, liveness } = this.#parts;
     const { clock, random, logger } = this.#with;
     const { logs } = this;
     const { inspector, replicasService } = recoveryServices({
@@ -577,7 +577,7 @@ export class ClusterNode implements ClientServices {
       },
       cursorsAhead: (ends) => cursorsAhead(ends, { store: system.store, clock }),
       abortTransactions: (logIds) => abortBeforeRecovery(logIds, { store: system.store, clock, random }),
-      isUp: (node) => node === identity.nodeId || mayAnswer(node),
+      liveness,
     });
     return {
       replicasService: {
@@ -615,7 +615,7 @@ export class ClusterNode implements ClientServices {
 
   /** The other nodes that may answer. */
   get #peers(): string[] {
-    return this.view.nodes().filter((node) => node !== this.identity.nodeId && this.#parts.mayAnswer(node));
+    return this.view.nodes().filter((node) => node !== this.identity.nodeId && this.liveness.mayAnswer(node));
   }
 
   async #requireDispensable(node: string): Promise<void> {

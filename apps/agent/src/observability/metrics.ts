@@ -3,7 +3,7 @@ import { replicationAlarms } from '@commitlog/api';
 import type { AuditTrail, ServerTls } from '@commitlog/auth/server';
 import type { NodeLogs, ThrottleObserver, WaitObserver } from '@commitlog/broker';
 import type { Gossip, SystemGroup } from '@commitlog/cluster';
-import type { Alarm, Followers } from '@commitlog/cluster/internal';
+import type { Alarm, Followers, NodeLiveness } from '@commitlog/cluster/internal';
 import type { GroupCoordinator } from '@commitlog/groups';
 import type { GroupLag, PendingLetters } from '@commitlog/groups/internal';
 import type { EndedRequest } from '@commitlog/http';
@@ -40,6 +40,7 @@ export interface MeasuredNode {
   readonly logs: Pick<NodeLogs, 'archive' | 'replicas' | 'underReplicated'>;
   readonly groups: Pick<GroupCoordinator, 'transactionHealth'>;
   readonly gossip: Pick<Gossip, 'membership'>;
+  readonly liveness: Pick<NodeLiveness, 'mayAnswer'>;
   readonly followers: Pick<Followers, 'outOfSync'>;
   readonly disk: Pick<DiskBudget, 'forecast'>;
   readonly alarms: readonly Alarm[];
@@ -277,12 +278,12 @@ export class Metrics {
 
   #ofDelays({ node, clock }: MetricsComponents): void {
     const delays = new ReplicationDelays(clock);
-    // Gossip often suspects an overloaded node, whose delay must not begin again at 0 then.
-    const isUp = (other: string): boolean =>
-      ['alive', 'suspect'].includes(node()?.gossip.membership?.member(other)?.status ?? '');
     const observe = () => {
       const open = node();
-      return open && delays.observe(raftMembersOf(open), isUp);
+      if (open === undefined) return undefined;
+      const isGossiping = open.gossip.membership !== undefined;
+      // Gossip often suspects an overloaded node, whose delay must not begin again at 0 then.
+      return delays.observe(raftMembersOf(open), (other) => isGossiping && open.liveness.mayAnswer(other));
     };
     this.#scraped.gauge(
       'commitlog_raft_commit_delay_seconds',

@@ -36,8 +36,8 @@ export class ReplicationDelays {
     this.#clock = clock;
   }
 
-  /** @param isUp whether a node counts. One that is down has an alert of its own */
-  observe(groups: readonly Group[], isUp: (node: string) => boolean): Delays {
+  /** @param counts whether a node counts. One that is down has an alert of its own */
+  observe(groups: readonly Group[], counts: (node: string) => boolean): Delays {
     const nowMs = this.#clock.monotonicMs();
     const earlier = this.#marks;
     this.#marks = new WeakMap();
@@ -56,7 +56,7 @@ export class ReplicationDelays {
       commitMs = Math.max(commitMs, delayOf(quorum, commitIndex));
       for (const { member, match } of members) {
         const node = nodeOf(member);
-        if (member === self || !isUp(node)) continue;
+        if (member === self || !counts(node)) continue;
         followersMs.set(node, Math.max(followersMs.get(node) ?? 0, delayOf(member, match)));
       }
       this.#marks.set(group, marks);

@@ -55,7 +55,11 @@ async function sentBy(ask: Ask): Promise<readonly Sent[]> {
 }
 
 const claim = (forwarding: Forwarding, hasClaims: boolean): unknown =>
-  claimSender('n1', { forwarding, features: { has: () => hasClaims } as never, isUp: () => true })('n2', 1, '');
+  claimSender('n1', { forwarding, features: { has: () => hasClaims } as never, liveness: { mayAnswer: () => true } })(
+    'n2',
+    1,
+    '',
+  );
 
 const sizes: Ask = (forwarding) =>
   new LogSizes({ replicas: { openReplicaOf: () => undefined }, peers: () => ['n2'], forwarding }).of([

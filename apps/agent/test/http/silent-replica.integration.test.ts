@@ -8,7 +8,7 @@ import {
   type Outgoing,
   ServerCredentials,
 } from '@commitlog/api';
-import { brokerWith, caller } from '@commitlog/broker/test/test-broker.js';
+import { brokerWith, caller, livenessWith } from '@commitlog/broker/test/test-broker.js';
 import { MemoryCatalog } from '@commitlog/catalog/test/records/memory-catalog.js';
 import { Forwarding } from '@commitlog/cluster';
 import { encodeBatch, stampBatch } from '@commitlog/record';
@@ -73,7 +73,8 @@ async function startRead(kind: 'read' | 'follow', replicaOf?: (clock: SimulatedC
   const isSilent = vi.fn<(node: string) => boolean>((node) => silent.has(node));
   const logs = () => ({ catalog, replicas: { replicaOf: async () => replicaOf?.(clock) } });
   const client = new AbortController();
-  const session = brokerWith({ forwarding, clock, logs, isSilent }).session({ ...caller, signal: client.signal });
+  const liveness = livenessWith(isSilent);
+  const session = brokerWith({ forwarding, clock, logs, liveness }).session({ ...caller, signal: client.signal });
   /** The values and next offset of each slice, and then how the read has ended. */
   const seen: string[] = [];
   const add = ({ values, next }: Values) => seen.push(`${values.join('')} ${next}`);

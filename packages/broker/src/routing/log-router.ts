@@ -2,7 +2,7 @@ import { ApiError } from '@commitlog/api';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from '@commitlog/catalog';
 import { isPlaced, mayLackSeal, memberOf } from '@commitlog/catalog/internal';
 import type { Forwarding } from '@commitlog/cluster';
-import { isReplaced, PendingAnswers } from '@commitlog/cluster/internal';
+import { isReplaced, type NodeLiveness, PendingAnswers } from '@commitlog/cluster/internal';
 import { membersOf, nodeOf } from '@commitlog/raft';
 import type { ServedLog } from '@commitlog/replicated-log';
 import type { Clock, Wakeup } from '@commitlog/runtime';
@@ -23,10 +23,7 @@ export interface LogRouterComponents {
   readonly forwarding: Pick<Forwarding, 'open'>;
   /** The log `default`, which every node stores. */
   readonly main: ServedLog;
-  /** Whether a node is known not to respond: it has failed, has left, or is silent. */
-  readonly isDown: (node: string) => boolean;
-  /** Whether the heartbeats of a node have stopped for an election timeout. */
-  readonly isSilent: (node: string) => boolean;
+  readonly liveness: Pick<NodeLiveness, 'isDown' | 'isSilent'>;
   /** Rung when a log has a new leader. */
   readonly wakeup: Wakeup;
   readonly clock: Clock;
@@ -252,7 +249,7 @@ export class LogRouter {
    */
   unlessSilent<T>({ node, follower, nodes }: Target, answer: Promise<T>): Promise<T> {
     const hasOther = (): boolean =>
-      follower === undefined ? nodes.some((each) => !this.#with.isDown(each)) : isReplaced(node, follower);
+      follower === undefined ? nodes.some((each) => !this.#with.liveness.isDown(each)) : isReplaced(node, follower);
     return this.#pending.wait(
       answer,
       () => this.isSilent(node) && hasOther(),
@@ -262,7 +259,7 @@ export class LogRouter {
 
   /** Whether most nodes of a log respond, so that this node will soon reach a leader. */
   async expectsLeader(name: string): Promise<boolean> {
-    const { self, logs, main, isDown } = this.#with;
+    const { self, logs, main, liveness } = this.#with;
     const catalog = logs()?.catalog;
     // If the lookup fails, so will the next attempt, with the better error.
     const entry = traitsOf(name).fixed ? undefined : await catalog?.find(name).catch(() => undefined);
@@ -271,12 +268,12 @@ export class LogRouter {
       voters.length > 0
         ? voters.map(({ node }) => node)
         : main.member.status.configuration.configuration.voters.map(nodeOf);
-    return 2 * nodes.filter((node) => node === self || !isDown(node)).length > nodes.length;
+    return 2 * nodes.filter((node) => node === self || !liveness.isDown(node)).length > nodes.length;
   }
 
   /** Whether the heartbeats of a node have stopped for an election timeout. */
   isSilent(node: string): boolean {
-    return this.#with.isSilent(node);
+    return this.#with.liveness.isSilent(node);
   }
 
   /** @throws ApiError `NO_LEADER` for a call that was passed on often enough */
@@ -303,7 +300,7 @@ export class LogRouter {
     const abort = (): void => read.abort(signal.reason);
     signal.addEventListener('abort', abort, { once: true });
     const { promise: released, resolve: stopWaiting } = Promise.withResolvers<void>();
-    const isLost = (): boolean => this.isSilent(node) && others.some((each) => !this.#with.isDown(each));
+    const isLost = (): boolean => this.isSilent(node) && others.some((each) => !this.#with.liveness.isDown(each));
     const lostError = () => new SilentReplica(`node "${node}" has stopped answering: read again`);
     this.#pending.wait(released, isLost, lostError).catch((reason: unknown) => read.abort(reason));
     return new LogPeer({
@@ -342,10 +339,10 @@ export class LogRouter {
 
   /** The other nodes that store a log. Those that still copy it count only if no other is up. */
   #othersOf(replicas: readonly CatalogReplica[]): readonly string[] {
-    const { self, isDown } = this.#with;
+    const { self, liveness } = this.#with;
     const stored = replicas.filter(({ state, node }) => isKept(state) && node !== self);
     const voting = stored.filter(({ isJoining }) => !isJoining);
-    const hasVoter = voting.length === stored.length || voting.some(({ node }) => !isDown(node));
+    const hasVoter = voting.length === stored.length || voting.some(({ node }) => !liveness.isDown(node));
     return (hasVoter ? voting : stored).map(({ node }) => node);
   }
 
@@ -359,8 +356,8 @@ export class LogRouter {
     this.#turn = (this.#turn + 1) % Number.MAX_SAFE_INTEGER;
     const start = nodes.length === 0 ? 0 : this.#turn % nodes.length;
     const rotated = [...nodes.slice(start), ...nodes.slice(0, start)];
-    const { isDown } = this.#with;
-    return [...rotated.filter((node) => !isDown(node)), ...rotated.filter(isDown)];
+    const { liveness } = this.#with;
+    return [...rotated.filter((node) => !liveness.isDown(node)), ...rotated.filter((node) => liveness.isDown(node))];
   }
 }
 

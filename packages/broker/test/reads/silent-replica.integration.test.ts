@@ -10,7 +10,7 @@ import { MemoryCatalog } from '@commitlog/catalog/test/records/memory-catalog.js
 import { Forwarding } from '@commitlog/cluster';
 import { nodeClock as clock } from '@commitlog/runtime/node';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { brokerWith, caller, readAll } from '../test-broker.js';
+import { brokerWith, caller, livenessWith, readAll } from '../test-broker.js';
 
 const nodes = ['n2', 'n3', 'n4'];
 
@@ -52,7 +52,7 @@ async function startRead() {
     forwarding,
     clock,
     logs: () => ({ catalog, replicas: { replicaOf: async () => undefined } }),
-    isSilent: (node: string) => silent.has(node),
+    liveness: livenessWith((node) => silent.has(node)),
   });
   const client = new AbortController();
   const session = broker.session({ ...caller, signal: client.signal });

@@ -36,7 +36,7 @@ function brokerOn(self: string): Broker {
     observeWait: (reason: string, ms: number) => {
       longestMs[reason] = Math.max(longestMs[reason] ?? 0, ms);
     },
-    isDown: (node: string) => !nodes.running.has(node),
+    liveness: { isDown: (node: string) => !nodes.running.has(node), isSilent: () => false },
     forwarding: {
       open: (node: string, { timesForwarded }: typeof caller) => {
         const session = brokerOn(node).session({ ...caller, timesForwarded: timesForwarded + 1 });

@@ -4,7 +4,7 @@ import type { ApiError } from '@commitlog/api';
 import { MemoryCatalog } from '@commitlog/catalog/test/records/memory-catalog.js';
 import { encodeBatch } from '@commitlog/record';
 import { expect, it } from 'vitest';
-import { brokerWith, caller, readAll, TurningClock } from '../test-broker.js';
+import { brokerWith, caller, livenessWith, readAll, TurningClock } from '../test-broker.js';
 
 const appended = { $case: 'appended', value: { baseOffset: 0n, term: 1n, appendTimeMs: 0n, isDuplicate: false } };
 const record = { value: Buffer.from('v'), offset: 0n, term: 0n, type: 0 };
@@ -53,7 +53,7 @@ async function setUp({ isStoring = true, isStopping = false } = {}) {
   const session = brokerWith({
     ...{ forwarding, clock, isStopping: () => isStopping },
     logs: () => ({ catalog, replicas: { replicaOf: async () => (isStoring ? replica : undefined) } }),
-    isSilent: (node: string) => silent.has(node),
+    liveness: livenessWith((node) => silent.has(node)),
   }).session(caller);
   /** The outcomes of the calls, in the order in which they ended. */
   const outcomes: string[] = [];

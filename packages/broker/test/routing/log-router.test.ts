@@ -19,7 +19,8 @@ function routerOf(catalog: MemoryCatalog, replica?: ServedLog, createsLogs = fal
     ...{ self: 'n1', createsLogs, clock, wakeup: new Wakeup({ clock }) },
     logs: () => ({ catalog, replicas, changes, isCatchingUp }),
     forwarding: { open: () => expect.unreachable() },
-    ...{ main: {} as ServedLog, isDown: () => false, isSilent: () => false },
+    main: {} as ServedLog,
+    liveness: { isDown: () => false, isSilent: () => false },
   };
   const router = new LogRouter(parts);
   const admission = new Admission({ ...parts, router } as never);

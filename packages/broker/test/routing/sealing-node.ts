@@ -69,7 +69,7 @@ export async function servicesOfLeader(nodes: LogNodes, log: CatalogLog, store: 
     features: featuresOf(() => peerProtocol.max),
   };
   const broker = brokerWith(parts);
-  const router = new LogRouter({ ...parts, isDown: () => false } as never);
+  const router = new LogRouter({ ...parts, liveness: { isDown: () => false } } as never);
   const admission = new Admission({ ...parts, router, uses: { use() {} }, placements: { noteWrite: () => undefined } });
   const scheduler = new AppendScheduler({ ...parts, router });
   const requests = new LogRequests({ ...parts, router, admission, scheduler } as never);

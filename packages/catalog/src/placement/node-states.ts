@@ -1,3 +1,4 @@
+import type { NodeLiveness } from '@commitlog/cluster/internal';
 import { type Clock, type Random, randomBelow } from '@commitlog/runtime';
 import type { NodeState, Nodes } from './placement.js';
 
@@ -12,7 +13,7 @@ export interface NodeStatesComponents {
   readonly removed: () => ReadonlySet<string>;
   /** Nodes whose replicas move to other nodes. */
   readonly draining: () => ReadonlySet<string>;
-  readonly isUp: (node: string) => boolean;
+  readonly liveness: Pick<NodeLiveness, 'isAlive'>;
   /** Whether a node's disk is full. Default: false. */
   readonly isFull?: (node: string) => boolean;
   readonly clock: Clock;
@@ -63,7 +64,7 @@ export class NodeStates {
   }
 
   #stateOf(node: string, downSinceMs: Map<string, number>): NodeState {
-    if (this.#with.isUp(node)) {
+    if (this.#with.liveness.isAlive(node)) {
       downSinceMs.delete(node);
       return 'up';
     }

@@ -1,5 +1,6 @@
 import { ApiError, type replicasV1 } from '@commitlog/api';
 import type { inspectionV1 } from '@commitlog/api/peer';
+import type { NodeLiveness } from '@commitlog/cluster/internal';
 import { type Clock, sleep } from '@commitlog/runtime';
 import type { Catalog, CatalogLog, CatalogReplica } from '../records/catalog-types.js';
 import { Differences } from './differences.js';
@@ -8,8 +9,7 @@ import { type Inspector, isRefusal } from './inspection.js';
 export interface LogComparisonComponents {
   readonly catalog: Pick<Catalog, 'find'>;
   readonly inspectorOf: (node: string) => Pick<Inspector, 'getChecksums'>;
-  /** Whether gossip sees a node alive. */
-  readonly isUp: (node: string) => boolean;
+  readonly liveness: Pick<NodeLiveness, 'mayAnswer'>;
   /** Nodes that have stopped answering, with the reason. Later logs do not wait for them again. */
   readonly silent: Map<string, string>;
   /** Awaited after each step, with what it has compared and read. */
@@ -161,7 +161,7 @@ export class LogComparison {
   }
 
   #obstacleOn(node: string, replicas: readonly CatalogReplica[]): string | undefined {
-    if (!this.#with.isUp(node)) return 'the node is down';
+    if (!this.#with.liveness.mayAnswer(node)) return 'the node is down';
     const isLost = replicas.every((replica) => replica.node !== node || replica.state === 'lost');
     return isLost ? 'the data of the replica is lost' : this.#with.silent.get(node);
   }

@@ -1,6 +1,6 @@
 import { ApiError, defaultLog, type replicasV1 } from '@commitlog/api';
 import type { SystemStore } from '@commitlog/cluster';
-import { newId } from '@commitlog/cluster/internal';
+import { type NodeLiveness, newId } from '@commitlog/cluster/internal';
 import type { Operation, Transaction } from '@commitlog/kv';
 import { type Clock, type Logger, type Random, sleep } from '@commitlog/runtime';
 import { notFound } from '../records/catalog-error.js';
@@ -30,8 +30,7 @@ export interface LogRecoveryComponents {
   ) => Promise<readonly { readonly log: string; readonly group: string }[]>;
   /** Aborts the open transactions of the logs with these ids. @returns their transactional ids */
   readonly abortTransactions: (logIds: readonly string[]) => Promise<readonly string[]>;
-  /** Whether gossip sees a node alive. */
-  readonly isUp: (node: string) => boolean;
+  readonly liveness: Pick<NodeLiveness, 'mayAnswer'>;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -168,7 +167,7 @@ export class LogRecovery {
   }
 
   async #ask(replica: CatalogReplica): Promise<Finding> {
-    const { inspectorOf, isUp, signal } = this.#with;
+    const { inspectorOf, liveness, signal } = this.#with;
     const { node, log: logId } = replica;
     const lost = { replica, reason: 'the data of the replica is lost', isUnreachable: false };
     try {
@@ -180,7 +179,7 @@ export class LogRecovery {
       if (!(error instanceof ApiError)) throw error;
       if (replica.state === 'lost') return lost;
       if (isRefusal(error)) return { replica, reason: error.message, isUnreachable: false };
-      if (!isUp(node)) return { replica, reason: 'the node is down', isUnreachable: true };
+      if (!liveness.mayAnswer(node)) return { replica, reason: 'the node is down', isUnreachable: true };
       // A busy node must not lose its replica.
       const message = `node "${node}" is alive, but did not describe its replica of "${this.#name}" (${error.message}): try again, or stop that node`;
       throw new ApiError('UNAVAILABLE', message, { cause: error });

@@ -1,6 +1,6 @@
 import type { Features } from '@commitlog/api/peer';
 import type { SyncReport, SystemGroup, SystemStore } from '@commitlog/cluster';
-import type { LimitUse } from '@commitlog/cluster/internal';
+import type { LimitUse, NodeLiveness } from '@commitlog/cluster/internal';
 import { type Alarm, abortedAfter, CompleteMark, decodeClusterState, type Group } from '@commitlog/cluster/internal';
 import { type MemberId, membersOf, nodeOf, storageOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
@@ -60,8 +60,7 @@ export interface NodeLogsComponents
   readonly catalogClock?: Clock;
   /** The latest time that it may be now. Default: that of `catalogClock`. */
   readonly latestMs?: () => number;
-  /** Whether gossip sees a node alive. */
-  readonly isUp: (node: string) => boolean;
+  readonly liveness: Pick<NodeLiveness, 'isAlive'>;
   /** Whether a node has announced a full disk. */
   readonly isFull: (node: string) => boolean;
   /** Called every second, to tell all nodes whether this node's disk is full. */
@@ -294,9 +293,12 @@ export class NodeLogs {
   }
 
   #newStates(): NodeStates {
-    const { log, system, isUp, isFull, clock, random } = this.#with;
+    const { log, system, liveness, isFull, clock, random } = this.#with;
     return new NodeStates(this.#init, {
-      ...{ isUp, isFull, clock, random },
+      liveness,
+      isFull,
+      clock,
+      random,
       // A copy of `default` in progress passes through removals that were undone long ago.
       removed: () => {
         if (membersIn(log).includes(log.member.self) || system.opened === undefined) return removedIn(log);
@@ -311,7 +313,7 @@ export class NodeLogs {
 
   #newCatalog(): SystemCatalog {
     const { smallBytesMax = 0, defaultRetention, newLogRetention } = this.#init;
-    const { log, system, features, isUp, isFull } = this.#with;
+    const { log, system, features, liveness, isFull } = this.#with;
     return new SystemCatalog({
       ...this.#commonComponents(),
       zones: () => this.nodeRecords.readZones(),
@@ -338,7 +340,7 @@ export class NodeLogs {
       hasArchives: () => features.has('archive'),
       requireBucket: async () => {
         const members = [...this.#nodes()].flatMap(([node, state]) => (state === 'removed' ? [] : node));
-        await this.archive?.access.require(members.filter(isUp));
+        await this.archive?.access.require(members.filter((node) => liveness.isAlive(node)));
       },
     });
   }

@@ -44,7 +44,7 @@ export interface ReplicasComponents
     Required<Pick<ReplicatedLogComponents, 'onProblem'>> {
   readonly quarantine: ReplicaQuarantine;
   /** Without it, accepted replicas open as they are. @internal */
-  readonly accepted?: Pick<AcceptedReplicasComponents, 'mark' | 'askMember' | 'mayAnswer'>;
+  readonly accepted?: Pick<AcceptedReplicasComponents, 'mark' | 'askMember' | 'liveness'>;
   readonly catalog: Pick<Catalog, 'watch' | 'entries'>;
   /** Awaited before the catalog learns that a replica of this node is lost. */
   readonly beforeLoss?: () => Promise<void>;

@@ -1,6 +1,6 @@
 import { defaultLog } from '@commitlog/api';
 import type { inspectionV1 } from '@commitlog/api/peer';
-import { revisionOf } from '@commitlog/cluster/internal';
+import { type NodeLiveness, revisionOf } from '@commitlog/cluster/internal';
 import { memberId, nodeOf } from '@commitlog/raft';
 import { closedMember, continueAlone, type SurvivorSettings } from '@commitlog/replicated-log';
 import { sleep, TaskLimit } from '@commitlog/runtime';
@@ -17,8 +17,7 @@ export type AskMember = (node: string, logId: string, signal: AbortSignal) => Pr
 export interface ShortenedLogsComponents extends Omit<ContinuationComponents, 'rewindCursors'> {
   readonly askMember: AskMember;
   readonly catalog: Pick<Catalog, 'entries'>;
-  /** Whether gossip sees a node alive, or only suspects it. */
-  readonly mayAnswer: (node: string) => boolean;
+  readonly liveness: Pick<NodeLiveness, 'mayAnswer'>;
   readonly settingsOf: (log: CatalogLog, replica: CatalogReplica) => SurvivorSettings;
   readonly signal: AbortSignal;
 }
@@ -153,7 +152,8 @@ export class ShortenedLogs {
     if (answers.some((answer) => answer?.hasLeader)) return undefined;
     const known = [own, ...answers.flatMap((answer) => (answer?.obstacle === '' ? voterLogOf(answer) : []))];
     known.sort((one, other) => one.lastTerm - other.lastTerm || one.lastIndex - other.lastIndex);
-    const running = voters.others.filter((node, at) => answers[at] !== undefined || this.#with.mayAnswer(node));
+    const { liveness } = this.#with;
+    const running = voters.others.filter((node, at) => answers[at] !== undefined || liveness.mayAnswer(node));
     const unknown = 1 + running.length - known.length;
     return known[Math.min(Math.max(voters.majority - unknown, 1), known.length) - 1];
   }
@@ -171,8 +171,8 @@ export class ShortenedLogs {
   }
 
   async #ask(node: string, id: string): Promise<Answer> {
-    const { askMember, mayAnswer, signal } = this.#with;
-    if (this.#silent.has(node) && !mayAnswer(node)) return undefined;
+    const { askMember, liveness, signal } = this.#with;
+    if (this.#silent.has(node) && !liveness.mayAnswer(node)) return undefined;
     const answer = await askMember(node, id, signal);
     if (answer === undefined) this.#silent.add(node);
     return answer;

@@ -17,7 +17,7 @@ export function inspecting({ system, running }: LogNodes): LogRecoveryComponents
     ...{ store, clock, random, inspectorOf },
     cursorsAhead: async () => [],
     abortTransactions: async () => [],
-    isUp: (node) => running.has(node),
+    liveness: { mayAnswer: (node) => running.has(node) },
     logger: { debug() {}, info() {}, warn() {}, error() {} },
     signal: new AbortController().signal,
   };

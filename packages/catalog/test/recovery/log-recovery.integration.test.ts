@@ -182,7 +182,7 @@ it('does nothing if the quorum has returned since the plan', async () => {
 it('does not give up the replica of a node that is alive but silent', async () => {
   await created(0);
   await cut('ab');
-  await expect(result(recovery({ isUp: () => true }).plan())).rejects.toThrow('is alive, but');
+  await expect(result(recovery({ liveness: { mayAnswer: () => true } }).plan())).rejects.toThrow('is alive, but');
 });
 
 it('explains why other logs cannot be recovered', async () => {

@@ -89,7 +89,9 @@ it('compares the other replicas if a node is down or silent', async () => {
     logs: [{ differences: [], omissions: [{ node: 'c', reason }] }],
   });
   expect(await verified(nodes)).toMatchObject(without('the node is down'));
-  expect(await verified(nodes, { isUp: () => true })).toMatchObject(without('the node does not answer: no connection'));
+  expect(await verified(nodes, { liveness: { mayAnswer: () => true } })).toMatchObject(
+    without('the node does not answer: no connection'),
+  );
 });
 
 it('waits for an election', async () => {

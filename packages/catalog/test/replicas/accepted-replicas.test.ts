@@ -28,7 +28,7 @@ async function startWithMark(
   const { inspectorOf } = inspecting(nodes);
   nodes.accepted.set(name, {
     mark,
-    mayAnswer: (node) => alive.includes(node),
+    liveness: { mayAnswer: (node) => alive.includes(node) },
     askMember: (node, logId) =>
       inspectorOf(node)
         .getMember({ logId })

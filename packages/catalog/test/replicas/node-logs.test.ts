@@ -23,7 +23,7 @@ function logsOf({ store, clock, random, smallBytesMax }: TestSystem, voters: rea
     { node: 'a', disk: 'old', dir: '/data/logs', graceMs: 60_000, smallBytesMax } as NodeLogsInit,
     {
       ...{ clock, random, files: new SimulatedDisk().files, features: featuresOf(() => peerProtocol.max) },
-      ...{ isUp: () => true, isFull: () => false, announceDisk() {} },
+      ...{ liveness: { isAlive: () => true }, isFull: () => false, announceDisk() {} },
       log: { metadata, member: memberOf(voters), confirm: () => new Promise(() => {}) },
       system: { store, opened, isLeader: true, uses: new LastUses({ clock }) },
       logger: { debug() {}, info() {}, warn() {}, error() {} },

@@ -2,13 +2,14 @@ import { replicationAlarms } from '@commitlog/api';
 import type { inspectionV1 } from '@commitlog/api/peer';
 import { type MemberSync, nodeOf, type RaftGroup, type RaftHost } from '@commitlog/raft';
 import type { Alarm, AlarmLogging, AlarmWatch } from '../alarms.js';
+import type { NodeLiveness } from '../members/node-liveness.js';
 
 export interface FollowersComponents {
   /** This node's members of `default`, `system`, and the groups of all logs that are in use. */
   readonly groups: () => Iterable<Pick<RaftGroup, 'id' | 'self' | 'term' | 'isLeader' | 'sync'>>;
   readonly host: Pick<RaftHost, 'awakeGroups' | 'unreachable'>;
   /** A node that is down raises no alarm here, because gossip reports it. */
-  readonly isUp: (node: string) => boolean;
+  readonly liveness: Pick<NodeLiveness, 'isRunning'>;
   readonly isRemoved: (node: string) => boolean;
 }
 
@@ -38,7 +39,7 @@ export class Followers implements AlarmWatch {
       report.push({
         group: id,
         term,
-        inSync: inSync.filter(this.#with.isUp),
+        inSync: inSync.filter((node) => this.#with.liveness.isRunning(node)),
         outOfSync: this.#votersIn('out-of-sync', sync),
         needed: voting.length <= quorum ? voting : [],
       });
@@ -62,8 +63,8 @@ export class Followers implements AlarmWatch {
    * sync, but cannot elect each other when their leader fails.
    */
   get unreachable(): readonly string[] {
-    const { host, isUp, isRemoved } = this.#with;
-    return host.unreachable.filter((node) => isUp(node) && !isRemoved(node)).sort();
+    const { host, liveness, isRemoved } = this.#with;
+    return host.unreachable.filter((node) => liveness.isRunning(node) && !isRemoved(node)).sort();
   }
 
   alarms(use: 'status' | 'log' = 'status'): Alarm[] {
@@ -87,6 +88,6 @@ export class Followers implements AlarmWatch {
   /** The running nodes whose voters are in this state. */
   #votersIn(wanted: MemberSync['state'], sync: readonly MemberSync[]): string[] {
     const voters = sync.filter(({ isVoter, state }) => isVoter && state === wanted);
-    return voters.map(({ member }) => nodeOf(member)).filter(this.#with.isUp);
+    return voters.map(({ member }) => nodeOf(member)).filter((node) => this.#with.liveness.isRunning(node));
   }
 }

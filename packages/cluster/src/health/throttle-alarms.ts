@@ -1,6 +1,7 @@
 import { nodeOf, type RaftGroup } from '@commitlog/raft';
 import type { Alarm } from '../alarms.js';
 import type { NamedLog } from '../members/clock-alarms.js';
+import type { NodeLiveness } from '../members/node-liveness.js';
 import { systemId } from '../system/system-group.js';
 
 export interface ThrottleAlarmsComponents {
@@ -8,19 +9,20 @@ export interface ThrottleAlarmsComponents {
   readonly groups: Iterable<Pick<RaftGroup, 'id' | 'sync'>>;
   /** The logs on this node. Called only while a group is throttled, because there may be many. */
   readonly logs: () => Iterable<NamedLog>;
-  readonly isUp: (node: string) => boolean;
+  readonly liveness: Pick<NodeLiveness, 'isRunning'>;
 }
 
 /** Maximum number of logs that a message names. */
 const namedMax = 3;
 
 /** Warns of each follower that throttles appends to logs which this node leads. */
-export function throttleAlarms({ groups, logs, isUp }: ThrottleAlarmsComponents): Alarm[] {
+export function throttleAlarms({ groups, logs, liveness }: ThrottleAlarmsComponents): Alarm[] {
   const throttledBy = new Map<string, Set<string>>();
   for (const { id, sync } of groups) {
     for (const { member, isThrottling } of sync) {
       const node = nodeOf(member);
-      if (isThrottling && isUp(node)) throttledBy.set(node, (throttledBy.get(node) ?? new Set<string>()).add(id));
+      if (!isThrottling || !liveness.isRunning(node)) continue;
+      throttledBy.set(node, (throttledBy.get(node) ?? new Set<string>()).add(id));
     }
   }
   return [...throttledBy.keys()].sort().flatMap((node): Alarm[] => {

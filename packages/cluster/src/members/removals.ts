@@ -4,14 +4,15 @@ import type { ReplicatedLog } from '@commitlog/replicated-log';
 import type { Wakeup } from '@commitlog/runtime';
 import type { LimitUse } from '../alarms.js';
 import { type ClusterState, decodeClusterState, encodeClusterState, removedMax } from './cluster-state.js';
+import type { NodeLiveness } from './node-liveness.js';
 import { isRunning } from './reconcile.js';
 import type { Roster } from './roster.js';
 
 export interface RemovalsComponents {
   readonly log: Pick<ReplicatedLog, 'member' | 'metadata' | 'changeMetadata'>;
   readonly roster: Pick<Roster, 'known'>;
-  /** Whether a node sends no heartbeats. Gossip needs longer to notice a failure. */
-  readonly isSilent: (node: string) => boolean;
+  /** Notices a failure sooner than the roster, which follows gossip. */
+  readonly liveness: Pick<NodeLiveness, 'isSilent'>;
   /** Which members of `default` are in sync. */
   readonly sync: () => readonly MemberSync[];
   /** Whether the catalog has replicas on a node. */
@@ -112,14 +113,14 @@ export class Removals {
    * cluster stops, and cannot undo it (etcd: strict reconfiguration check).
    */
   #requireQuorumWithout(node: string, removed: ReadonlySet<string>): void {
-    const { log, roster, isSilent, sync } = this.#with;
+    const { log, roster, liveness, sync } = this.#with;
     const { configuration } = log.member.status.configuration;
     if (!configuration.voters.some((voter) => nodeOf(voter) === node)) return;
     const known = roster.known(membersOf(configuration));
     const stays = (member: MemberId): boolean => nodeOf(member) !== node && !removed.has(nodeOf(member));
     const behind = sync().filter(({ state, isVoter }) => isVoter && state === 'out-of-sync');
     const isUp = (member: MemberId): boolean =>
-      isRunning(member, known) && !isSilent(nodeOf(member)) && !behind.some((each) => each.member === member);
+      isRunning(member, known) && !liveness.isSilent(nodeOf(member)) && !behind.some((each) => each.member === member);
     const voters = configuration.voters.filter(stays);
     const down = voters.filter((voter) => !isUp(voter)).map(nodeOf);
     const successors = configuration.learners
@@ -135,9 +136,9 @@ export class Removals {
 
   /** A node that is down cannot be drained, and its logs have stopped already. */
   #requireDrained(node: string, onlyCopies: readonly string[] | 'unknown'): void {
-    const { log, roster, isSilent } = this.#with;
+    const { log, roster, liveness } = this.#with;
     const known = roster.known(membersOf(log.member.status.configuration.configuration)).get(node);
-    if (known === undefined || known.failedSinceMs !== undefined || isSilent(node)) return;
+    if (known === undefined || known.failedSinceMs !== undefined || liveness.isSilent(node)) return;
     if (onlyCopies === 'unknown') {
       const message = `the catalog of logs cannot be read, so "${node}" may have the only copy of a log: try again, or add --force to do without such records`;
       throw new ApiError('FAILED_PRECONDITION', message, { metadata: { node } });

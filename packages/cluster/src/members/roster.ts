@@ -191,16 +191,6 @@ export function isGone(member: GossipMember | undefined): boolean {
 }
 
 /**
- * Whether a node has left, or both gossip and Raft have lost it. A busy node can miss the probes of
- * one of them while it still works.
- *
- * @param isHeard whether its heartbeats arrive
- */
-export function isMissing(member: GossipMember | undefined, isHeard: boolean): boolean {
-  return member?.status === 'left' || (isGone(member) && !isHeard);
-}
-
-/**
  * Where to connect to a node: the address that it publishes, or the one that gossip has found.
  * Anything but `host:port` is ignored, because gRPC accepts other forms and throws for some.
  */

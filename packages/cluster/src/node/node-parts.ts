@@ -17,10 +17,11 @@ import { decodeClusterState } from '../members/cluster-state.js';
 import type { Gossip, GossipSettings } from '../members/gossip.js';
 import type { HostNames } from '../members/gossip-address.js';
 import { GossipKeys } from '../members/gossip-keys.js';
+import { NodeLiveness } from '../members/node-liveness.js';
 import { PeerConnections } from '../members/peer-connections.js';
 import { ProtocolUpgrade } from '../members/protocol-upgrade.js';
 import { Reconciler, type ReconcilerComponents } from '../members/reconciler.js';
-import { isDiskFull, isMissing, Roster, type RosterComponents } from '../members/roster.js';
+import { isDiskFull, Roster, type RosterComponents } from '../members/roster.js';
 import { VoterClocks } from '../members/voter-clocks.js';
 import { Forwarding } from '../peers/forwarding.js';
 import { memberHandshake } from '../peers/handshake.js';
@@ -103,10 +104,7 @@ export interface NodeParts {
   readonly onProblem: (problem: Problem | ScrubProblem) => void;
   /** For the leaders of all logs, which end overdue transactions without a coordinator. */
   readonly outcomeOfOverdue: OutcomeOfOverdue;
-  /** Whether gossip sees a node alive, or only suspects it. */
-  readonly mayAnswer: (node: string) => boolean;
-  /** False for another node that is down or cut off, and not merely slow. */
-  readonly isRunning: (node: string) => boolean;
+  readonly liveness: NodeLiveness;
   readonly isRemoved: (node: string) => boolean;
   /** Whether a node has announced a full disk. */
   readonly isFull: (node: string) => boolean;
@@ -208,7 +206,7 @@ export async function openParts(
   );
   const isClockTrusted = (): boolean => clocks.isTrusted;
   const forwarding = new Forwarding({ ...dialer, clock, addressOf });
-  const mayAnswer = (other: string): boolean => ['alive', 'suspect'].includes(gossip.member(other)?.status ?? '');
+  const liveness = new NodeLiveness(identity.nodeId, { gossip, host });
   const housekeeper = new Housekeeper({
     clock,
     onFailing: ({ kind: job, log, error }) => logger.warn({ job, log, error }, 'a background job keeps failing'),
@@ -217,7 +215,7 @@ export async function openParts(
     clock,
     housekeeper,
     place: { dir: directory.path, files: components.files },
-    ask: claimSender(identity.nodeId, { forwarding, features, isUp: mayAnswer }),
+    ask: claimSender(identity.nodeId, { forwarding, features, liveness }),
   });
   let store: SystemStore | undefined;
   const hasFullDisk = (): boolean => gossip.members().some(isDiskFull);
@@ -307,8 +305,7 @@ export async function openParts(
     diskBudget,
     onProblem,
     outcomeOfOverdue,
-    mayAnswer,
-    isRunning: (node) => node === identity.nodeId || !isMissing(gossip.member(node), host.isHeard(node)),
+    liveness,
     isRemoved,
     isFull: (node) => isDiskFull(gossip.member(node)),
   };

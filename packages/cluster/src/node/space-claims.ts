@@ -1,13 +1,14 @@
 import { adminV1 } from '@commitlog/api';
 import { type Features, inspectionV1 } from '@commitlog/api/peer';
 import type { DiskBudgetComponents } from '@commitlog/replicated-log';
+import type { NodeLiveness } from '../members/node-liveness.js';
 import { askNode } from '../peers/ask-node.js';
 import { type Forwarding, ofThisNode } from '../peers/forwarding.js';
 
 export interface ClaimSenderComponents {
   readonly forwarding: Pick<Forwarding, 'open'>;
   readonly features: Features;
-  readonly isUp: (node: string) => boolean;
+  readonly liveness: Pick<NodeLiveness, 'mayAnswer'>;
 }
 
 type AskForSpace = NonNullable<DiskBudgetComponents['ask']>;
@@ -18,14 +19,14 @@ const principal = { kind: 'client', subject: 'compaction' } as const;
 
 /** Asks other nodes for their disk space over gRPC, and claims some for this node's compaction. */
 export function claimSender(self: string, components: ClaimSenderComponents): AskForSpace {
-  const { forwarding, features, isUp } = components;
+  const { forwarding, features, liveness } = components;
   const ask: AskForSpace = async (node, bytes, leftOutOf) => {
     const call = { node, service: inspectionV1.InspectionServiceDefinition, timeoutMs };
     const claim = { node: self, bytes, leftOutOf };
     return (await askNode(call, forwarding, (client, settings) => client.claimSpace(claim, settings))).disk;
   };
   return async (node, ...claim) => {
-    if (!isUp(node)) return undefined;
+    if (!liveness.mayAnswer(node)) return undefined;
     // After an error, the node is down or out of reach.
     const disk = features.has('spaceClaims') ? await ask(node, ...claim).catch(() => ({})) : undefined;
     if (disk !== undefined) return disk;

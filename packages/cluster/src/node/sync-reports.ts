@@ -23,10 +23,10 @@ export function syncReports(
   logs: OtherLogs,
   clock: Clock,
 ): { readonly followers: Followers; readonly inSync: InSyncReplicas } {
-  const { self, host, view, features, gossip, isRunning: isUp, isRemoved } = parts;
-  const followers = new Followers({ groups: () => groupsInUse(parts, logs), host, isUp, isRemoved });
+  const { self, host, view, features, gossip, liveness, isRemoved } = parts;
+  const followers = new Followers({ groups: () => groupsInUse(parts, logs), host, liveness, isRemoved });
   const inSync = new InSyncReplicas({
-    nodes: () => view.nodes().filter(isUp),
+    nodes: () => view.nodes().filter((node) => liveness.isRunning(node)),
     // During an upgrade, the nodes that have the new release already ask each other.
     canReport: (node) =>
       features.has('syncReports') || protocolHintOf(gossip.member(node)) >= protocolNumbers.syncReports,

@@ -5,7 +5,7 @@ import { Alarms } from '../../src/alarms.js';
 import { Followers, type FollowersComponents } from '../../src/health/followers.js';
 
 /** Node a leads one group, in which b is in sync, and the learner d is not. */
-function given(state: MemberSync['state'], isUp: (node: string) => boolean = () => true) {
+function given(state: MemberSync['state'], isRunning: (node: string) => boolean = () => true) {
   const sync = [
     { member: 'a@1', isVoter: true, state: 'in-sync' },
     { member: 'b@1', isVoter: true, state: 'in-sync' },
@@ -14,7 +14,7 @@ function given(state: MemberSync['state'], isUp: (node: string) => boolean = () 
   ];
   const host = { awakeGroups: [{ id: 'g', self: 'a@1', term: 2, isLeader: true, sync }], unreachable: [] as string[] };
   const groups = vi.fn<() => unknown>(() => host.awakeGroups);
-  const components = { groups, host, isUp, isRemoved: () => false };
+  const components = { groups, host, liveness: { isRunning }, isRemoved: () => false };
   return { followers: new Followers(components as unknown as FollowersComponents), sync, host, groups };
 }
 

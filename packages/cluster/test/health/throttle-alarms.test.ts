@@ -16,11 +16,13 @@ const log = (name: string, id: string, lastAppendTimeMs?: number): NamedLog =>
   [{ name }, { member: { id }, describe: () => ({ lastAppendTimeMs }) }] as unknown as NamedLog;
 
 const messagesOf = (groups: ThrottleAlarmsComponents['groups'], logs: NamedLog[]): string[] =>
-  throttleAlarms({ groups, logs: () => logs, isUp: () => true }).map(({ message }) => message);
+  throttleAlarms({ groups, logs: () => logs, liveness: { isRunning: () => true } }).map(({ message }) => message);
 
 it('names the follower, the log and the setting', () => {
   const logs = () => [log('orders', 'g1'), log('clicks', 'g2')];
-  expect(throttleAlarms({ groups: [group('g1', 'c'), group('g2')], logs, isUp: () => true })).toEqual([
+  expect(
+    throttleAlarms({ groups: [group('g1', 'c'), group('g2')], logs, liveness: { isRunning: () => true } }),
+  ).toEqual([
     {
       kind: 'slow-follower',
       message: expect.stringMatching(/the log "orders", because the follower c .* raft\.wait-for-followers to false/),
@@ -46,7 +48,9 @@ it('names the small logs with the newest appends, and counts the others', () => 
 
 it('ignores a follower that is down, and reads no logs without a warning', () => {
   const logs = vi.fn<() => NamedLog[]>(() => []);
-  expect(throttleAlarms({ groups: [group('g1', 'c'), group('g2')], logs, isUp: (node) => node !== 'c' })).toEqual([]);
+  expect(
+    throttleAlarms({ groups: [group('g1', 'c'), group('g2')], logs, liveness: { isRunning: (node) => node !== 'c' } }),
+  ).toEqual([]);
   expect(logs).not.toHaveBeenCalled();
 });
 

@@ -46,7 +46,7 @@ async function removeNode(situation: Situation) {
   const removals = new Removals({
     log,
     roster: { known: () => known },
-    isSilent: (each) => silent.includes(each),
+    liveness: { isSilent: (each) => silent.includes(each) },
     sync: () => situation.sync ?? [],
     hasReplicas: async () => hasReplicas,
     wakeup: new Wakeup({ clock: nodeClock }),

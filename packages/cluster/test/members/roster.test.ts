@@ -1,7 +1,7 @@
 import { type MemberId, memberId } from '@commitlog/raft';
 import { SimulatedClock } from '@commitlog/simulation';
 import { describe, expect, it, vi } from 'vitest';
-import { isMissing, Roster, rpcAddressOf } from '../../src/members/roster.js';
+import { Roster, rpcAddressOf } from '../../src/members/roster.js';
 
 function addressOf(rpc: string | number, host = '10.0.0.1'): string {
   return rpcAddressOf({ tags: { rpc }, address: { host, port: 7654 } } as never);
@@ -21,18 +21,6 @@ it.each(['', '\n', 7, 'unix:/run/other.sock', 'xds:///other', '10.0.0.2:99999', 
     expect(addressOf(rpc, '2001:db8::1')).toBe('[2001:db8::1]:7654');
   },
 );
-
-it.each([
-  ['alive', false, false],
-  ['suspect', false, false],
-  ['failed', true, false],
-  ['failed', false, true],
-  ['left', true, true],
-  [undefined, true, false],
-  [undefined, false, true],
-])('judges a node that is %s in gossip and heard (%s) as missing: %s', (status, isHeard, expected) => {
-  expect(isMissing(status === undefined ? undefined : ({ status } as never), isHeard)).toBe(expected);
-});
 
 it('keeps the address of a node that gossip has forgotten', () => {
   let member: object | undefined = { name: 'b', status: 'failed', tags: { rpc: 'host:1' } };
