@@ -396,13 +396,29 @@ export class ClusterNode implements ClientServices {
   }
 
   #newLogs(): NodeLogs {
-    const { system, features, gossip, clocks, wakeup, forwarding, liveness } = this.#parts;
-    const { directory, quarantine, metrics, clock, random } = this.#with;
+    const { log, system, host, features, gossip, liveness, clocks, wakeup, forwarding } = this.#parts;
+    const { housekeeper, diskBudget, isFull, outcomeOfOverdue, onProblem } = this.#parts;
+    const { directory, files, journal, quarantine, metrics, clock, random, logger } = this.#with;
     return new NodeLogs(
       { ...nodeLogsSettings(this.#configuration, this.#parts, this.#with), dir: directory.logsPath },
       {
-        ...this.#with,
-        ...this.#parts,
+        log,
+        system,
+        host,
+        features,
+        liveness,
+        files,
+        journal,
+        quarantine,
+        housekeeper,
+        diskBudget,
+        isFull,
+        outcomeOfOverdue,
+        onProblem,
+        metrics,
+        clock,
+        random,
+        logger,
         onLeader: () => wakeup.ring(),
         isClockTrusted: () => clocks.isTrusted,
         nodeCompaction: { features, onRun: metrics.observeCompaction },
@@ -454,9 +470,19 @@ export class ClusterNode implements ClientServices {
   }
 
   #newDeparture(): Departure {
+    const { self, log, system, gossip, reconciler, dialer, wakeup } = this.#parts;
     const { clock, logger } = this.#with;
     return new Departure({
-      ...{ ...this.#parts, logs: this.logs, clock, logger },
+      self,
+      log,
+      system,
+      gossip,
+      reconciler,
+      dialer,
+      wakeup,
+      clock,
+      logger,
+      logs: this.logs,
       requireDispensable: () => this.#requireDispensable(this.identity.nodeId),
       leaderAddress: () => this.view.leader?.address,
       remove: (node, signal) => this.#remove(node, signal),

@@ -52,7 +52,29 @@ export interface NodeLogsInit extends HostedLogInit {
 }
 
 export interface NodeLogsComponents
-  extends Omit<ReplicasComponents, 'nodes' | 'store' | 'catalog' | 'changes' | 'defaultLog'> {
+  extends Pick<ReplicasComponents, 'journal'>,
+    Required<
+      Pick<
+        ReplicasComponents,
+        | 'host'
+        | 'files'
+        | 'quarantine'
+        | 'accepted'
+        | 'archive'
+        | 'housekeeper'
+        | 'diskBudget'
+        | 'nodeCompaction'
+        | 'isClockTrusted'
+        | 'outcomeOfOverdue'
+        | 'rewindCursors'
+        | 'onLeader'
+        | 'onProblem'
+        | 'metrics'
+        | 'clock'
+        | 'random'
+        | 'logger'
+      >
+    > {
   /** The log `default`, which every node stores. */
   readonly log: ReplicatedLog;
   readonly system: Pick<SystemGroup, 'store' | 'opened' | 'isLeader' | 'isFullFollower' | 'uses'>;
@@ -372,9 +394,33 @@ export class NodeLogs {
   }
 
   #newReplicas(mark: CompleteMark): Replicas {
-    const { log, features } = this.#with;
+    const { log, host, features, files, journal, quarantine, accepted, archive } = this.#with;
+    const { housekeeper, diskBudget, nodeCompaction, isFull, isClockTrusted } = this.#with;
+    const { outcomeOfOverdue, rewindCursors, onLeader, onProblem, metrics, clock, random, logger } = this.#with;
     return new Replicas(this.#init, {
-      ...{ ...this.#with, store: this.#store, catalog: this.#catalog, changes: this.changes },
+      host,
+      features,
+      files,
+      journal,
+      quarantine,
+      accepted,
+      archive,
+      housekeeper,
+      diskBudget,
+      nodeCompaction,
+      isFull,
+      isClockTrusted,
+      outcomeOfOverdue,
+      rewindCursors,
+      onLeader,
+      onProblem,
+      metrics,
+      clock,
+      random,
+      logger,
+      store: this.#store,
+      catalog: this.#catalog,
+      changes: this.changes,
       nodes: () => this.#nodes(),
       defaultLog: { id: defaultId, log },
       canExpireProducers: () => features.has('producerExpiry'),
