@@ -16,7 +16,7 @@ import { claimOfThisProcess, isCopied, nameOf, parseClaim, stateOf } from './loc
  * that the file names, and we look for theirs.
  */
 
-export const hasFlock = process.platform !== 'win32';
+export const hasFlock: boolean = process.platform !== 'win32';
 const released = 'released\n';
 const tookItJustNow = 'another owner that has just locked it';
 
