@@ -305,8 +305,8 @@ it('warns and keeps the earlier list if a restored cluster is behind the backup'
   expect(second.status).toBe(0);
   expect(lossesIn(withoutVanished(second.err))).toEqual(['the log "late" starts again in another directory']);
   await backUp(trial);
-  await rename(/\S+BACKUP-\d+\.json/.exec(err)![0], join(first.dir, 'backup/BACKUP.json'));
-  const { out } = await first.run('restore', 'backup', 'n3', '--node-id', 'n3');
+  const [, at = ''] = /--at (\S+)/.exec(err) ?? [];
+  const { out } = await first.run('restore', 'backup', 'n3', '--node-id', 'n3', '--at', at);
   expect(out).toContain('restored 7 records of 7 logs, and 2 consumer groups');
 });
 
