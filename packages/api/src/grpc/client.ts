@@ -111,6 +111,7 @@ async function unary(
   const { metadata, options, observation } = begin(caller, path, 'unary', settings);
   const send = () =>
     new Promise((resolve, reject) => {
+      requireOpen(caller, observation);
       const answered = (error: ServiceError | null, response?: unknown): void => {
         unlink();
         if (error === null) resolve(response);
@@ -260,15 +261,18 @@ function begin(caller: Caller, method: string, kind: 'unary' | 'stream' | 'frame
     metadata,
   } as const;
   const observation = new Observation(caller.observers, start, warn);
-  if (caller.isClosed) {
-    const closed = new ApiError('CANCELLED', 'the channel was closed');
-    observation.end('CANCELLED', closed);
-    throw closed;
-  }
+  requireOpen(caller, observation);
   const timeoutMs = settings.timeoutMs ?? (isStream ? undefined : caller.deadlineMs);
   const options: CallOptions =
     timeoutMs === undefined ? {} : { deadline: Date.now() + Math.min(timeoutMs, timerMsMax) };
   return { metadata, options, observation };
+}
+
+function requireOpen({ isClosed }: Caller, observation: Observation): void {
+  if (!isClosed) return;
+  const closed = new ApiError('CANCELLED', 'the channel was closed');
+  observation.end('CANCELLED', closed);
+  throw closed;
 }
 
 /** grpc-js names the channel's target for a call that has not reached a server. */
