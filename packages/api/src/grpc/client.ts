@@ -123,9 +123,41 @@ async function unary(
       );
       observation.messagesSent += 1;
       const unlink = linkSignal(settings.signal, call);
-      if (settings.signal?.aborted) call.cancel();
     });
-  return await caller.unaryCalls.run(send);
+  return await new Promise((resolve, reject) => {
+    let isWaiting = true;
+    let unwatch: (() => void) | undefined;
+    const endWait = (): void => {
+      isWaiting = false;
+      unwatch?.();
+    };
+    void caller.unaryCalls.run(async () => {
+      if (!isWaiting) return;
+      endWait();
+      await send().then(resolve, reject);
+    });
+    if (!isWaiting) return;
+    unwatch = watchUnsent(settings, caller, (error) => {
+      endWait();
+      observation.end(grpcCodeName(error.status), error);
+      reject(error);
+    });
+  });
+}
+
+/** Ends a call that waits for room at its deadline or by its signal, until the result is called. */
+function watchUnsent(
+  { signal, timeoutMs }: CallSettings,
+  { deadlineMs }: Caller,
+  fail: (error: ApiError) => void,
+): () => void {
+  const late = (): void => fail(new ApiError('DEADLINE_EXCEEDED', 'the call waited behind others until its deadline'));
+  const timer = setTimeout(late, Math.max(0, Math.min(timeoutMs ?? deadlineMs, timerMsMax)));
+  const unlink = linkSignal(signal, { cancel: () => fail(cancelled(signal)) });
+  return () => {
+    clearTimeout(timer);
+    unlink();
+  };
 }
 
 function serverStream(

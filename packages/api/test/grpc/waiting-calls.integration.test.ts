@@ -22,6 +22,20 @@ async function fullChannel() {
 }
 
 describe('a call that waits for room in its channel', () => {
+  it('ends at its deadline or by its signal, and is never sent', async () => {
+    const { log, values, release, all } = await fullChannel();
+    const ended = new AbortController();
+    const late = failureOf(log.produce(produceRequest('waited'), { timeoutMs: 1 }));
+    const cancelled = failureOf(log.produce(produceRequest('waited'), { signal: ended.signal }));
+    ended.abort('left');
+    expect(await cancelled).toMatchObject({ code: 'CANCELLED', cause: 'left' });
+    expect(await late).toMatchObject({ code: 'DEADLINE_EXCEEDED' });
+    const last = log.produce(produceRequest('last'));
+    release();
+    await Promise.all([all, last]);
+    expect(values.filter((value) => value !== '')).toEqual(['first', 'last']);
+  });
+
   it('ends with CANCELLED if the channel was closed meanwhile', async () => {
     const { channel, log, release, all, endFirst } = await fullChannel();
     const waiting = failureOf(log.produce(produceRequest('waited')));
