@@ -55,6 +55,8 @@ export async function askAnyServer<T, C extends object = Condition>(
   const { clock, random } = scope.components;
   const deadlineMs = Math.min(options.deadlineMs ?? Number.POSITIVE_INFINITY, scope.init.deadlineMs);
   let endMs = clock.monotonicMs() + deadlineMs;
+  // With the default deadline, a busy cluster only slows the caller down.
+  const isPatient = scope.init.isPatient && options.deadlineMs === undefined;
   const backoff = new Backoff(random);
   let attemptEndMs = isShortRead ? clock.monotonicMs() + deadlineMs / 3 : endMs;
   const timeLeft = (): CallTimeout => ({ timeoutMs: Math.max(attemptEndMs - clock.monotonicMs(), 1) });
@@ -69,12 +71,17 @@ export async function askAnyServer<T, C extends object = Condition>(
     const start = scope.connections.requestStarts.enter();
     try {
       if (start.turn !== undefined) {
+        const timer = isPatient ? undefined : clock.after(Math.max(0, endMs - clock.monotonicMs()), start.end);
+        signal?.addEventListener('abort', start.end, { once: true });
         const busyMs = await start.turn;
+        signal?.removeEventListener('abort', start.end);
+        timer?.cancel();
         if (scope.isClosed || signal?.aborted) continue;
-        // With the default deadline, a busy cluster only slows the caller down.
-        if (scope.init.isPatient && options.deadlineMs === undefined) {
+        if (isPatient) {
           endMs += busyMs;
           attemptEndMs += busyMs;
+        } else if (clock.monotonicMs() >= endMs) {
+          throw new ApiError('DEADLINE_EXCEEDED', 'the call waited behind others until its deadline');
         }
       }
       const result = await (condition === undefined ? scope.keepOpenFor(attempt()) : attempt());

@@ -51,3 +51,25 @@ test.each([
     expect([openMax, outcomes.filter(({ status }) => status === 'fulfilled').length]).toEqual([2, answered]);
   },
 );
+
+test.each([
+  { code: 'DEADLINE_EXCEEDED', deadlineMs: 500 },
+  { code: 'ABORTED', deadlineMs: undefined },
+])('ends a call that waits for its turn with $code in time, without sending it', async ({ code, deadlineMs }) => {
+  const clock = new VirtualClock();
+  const scope = {
+    init: { deadlineMs: 1050, isPatient: true },
+    components: { clock, random },
+    connections: { requireFittingTls() {}, requestStarts: new CallStarts(clock, 2) },
+  } as never;
+  const earlier = Array.from({ length: 100 }, () => askAnyServer(scope, () => sleep(100, clock), { feature: 'wait' }));
+  const ended = new AbortController();
+  if (deadlineMs === undefined) clock.after(500, () => ended.abort());
+  const events: string[] = [];
+  const options = { feature: 'write', signal: ended.signal, ...(deadlineMs && { deadlineMs }) };
+  askAnyServer(scope, async () => events.push('sent'), options).catch((error) => events.push(error.code));
+  await clock.pass(600);
+  expect(events).toEqual([code]);
+  await Promise.all([...earlier, clock.pass(6000)]);
+  expect(events).toEqual([code]);
+});
