@@ -240,9 +240,8 @@ export class Workload {
   /** Makes a change that is either done or not done after a crash. */
   async #change(label: string, target: LogState, change: () => Promise<void>): Promise<void> {
     this.#disk.label = label;
-    const changed = change();
     this.#allowed = [...this.#allowed, target];
-    await changed;
+    await change();
     this.#target = target;
     this.#allowed = [target];
   }
