@@ -1,6 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { peerProtocol } from '@commitlog/api/peer';
 import type { Commitlog } from '@commitlog/client';
 import { type CommandOptions, runCommand } from '../cluster/command-line.js';
 import type { ProcessCluster } from '../cluster/process-cluster.js';
@@ -51,8 +52,9 @@ export const programOf = (release: string): readonly string[] => [join(release, 
 
 /** The highest protocol number of a runnable release. */
 export async function protocolOf(release: string): Promise<number> {
-  const { peerProtocol } = await import(pathToFileURL(join(release, 'packages/api/dist/index.js')).href);
-  return peerProtocol.max;
+  if (release === currentRelease) return peerProtocol.max;
+  const api = await import(pathToFileURL(join(release, 'packages/api/dist/index.js')).href);
+  return api.peerProtocol.max;
 }
 
 const sdkUrlOf = (release: string): string => pathToFileURL(join(release, 'apps/client/dist/index.js')).href;
