@@ -104,6 +104,8 @@ async function upgradeCluster(origin: Origin, say: (step: string) => void): Prom
     hasHttp,
     hasTokens: hasHttp,
     environment: {
+      // The first release refuses a variable that it does not know.
+      COMMITLOG_BOOTSTRAP_WAIT: undefined,
       ...(server && { ...server.environment, COMMITLOG_ARCHIVE_URL: server.newUrl() }),
       // A release without this setting ignores the variable, but would refuse the flag.
       ...(isManual && { COMMITLOG_UPGRADE_FINALIZE: 'manual' }),
