@@ -354,13 +354,13 @@ export class LogScope {
     return this.#isClosed || this.first.#awaitsHandovers;
   }
 
-  /** Never throws. Waits until all appends are settled, which their deadlines limit. */
   /** Gives a program the outcome of a write that has just begun: see {@link WritePromises}. */
   handOut<R>(write: Promise<R>): Promise<R> {
     this.first.#writes ??= new WritePromises();
     return this.first.#writes.handOut(write);
   }
 
+  /** Never throws. Waits until all appends are settled, which their deadlines limit. */
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
@@ -386,6 +386,8 @@ export class LogScope {
     };
     for (const [sender, transport] of senders) {
       sender.router?.forget(sender);
+      // Its timer for deadlines would keep it in memory.
+      sender.close('the log');
       transport.close();
     }
     senders.clear();

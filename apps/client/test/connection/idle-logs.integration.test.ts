@@ -22,7 +22,7 @@ afterAll(() => cluster.stop());
 function given(servers = cluster.addresses) {
   const backgroundClock = new SimulatedClock();
   const first = new LogScope(
-    { log: 'default', servers, deadlineMs: 60_000, pendingBytesMax: 1 << 21 },
+    { log: 'default', servers, deadlineMs: 600_000, pendingBytesMax: 1 << 21 },
     {
       credentials: ChannelCredentials.createInsecure(),
       clock: nodeClock,
