@@ -8,6 +8,7 @@ import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { testSeed } from '../kit/seed.mjs';
+import { temporaryDirectory } from '../kit/temporary.mjs';
 import { root } from '../workspace.mjs';
 import { choose } from './choice.mjs';
 import { runSteps } from './schedule.mjs';
@@ -32,9 +33,10 @@ const { steps: all, folders } = choiceOf(process.argv.slice(2));
  * @typedef {{ passed: number, failed: number, failures: string[] }} Count
  */
 
-/** Without colours. */
 const environment = {
   ...process.env,
+  // The steps start thousands of processes that load the same modules.
+  NODE_COMPILE_CACHE: temporaryDirectory('commitlog-compiled-').path,
   NO_COLOR: '1',
   FORCE_COLOR: undefined,
   // Also for the simulations, so that a failure comes from a change.

@@ -8,9 +8,12 @@ const program = `
   setInterval(() => kept.length, 100);
 `;
 
+/** By default, V8 waits 30 s before the first of these collections, and 8 s between them. */
+const shortDelays = ['--gc-memory-reducer-start-delay-ms=500', '--memory-reducer-delay-ms=500'];
+
 /** Starts the program, and counts the collections that V8 makes to shrink its heap. */
 function shrinksWith(options: readonly string[]): () => number {
-  const child = spawn(process.execPath, [...options, '--trace-gc', '--eval', program]);
+  const child = spawn(process.execPath, [...options, ...shortDelays, '--trace-gc', '--eval', program]);
   onTestFinished(() => void child.kill());
   let trace = '';
   child.stdout.on('data', (data) => {
