@@ -18,8 +18,7 @@ image:
 settings: {}
 
 # Access control policy. Nodes apply changes within two minutes, without a restart. Rules name a
-# consumer group as in `p, invoices, group:billing, join, allow`. Add those only when all nodes know
-# them (CHANGELOG.md). The default has none, so that an older pod can restart during an upgrade.
+# consumer group as in `p, invoices, group:billing, join, allow`.
 policy: |
   p, role:operator, *, admin, allow
   p, role:operator, *, produce, allow
