@@ -1,7 +1,14 @@
 import type { Bucket } from '@commitlog/bucket';
 import { searchNames } from '@commitlog/catalog/internal';
-import { AgentError, DataDirectory, type HostNames } from '@commitlog/cluster';
-import { addressText, joinIfNew, KeyringFile, openNodeJournal, Quarantine } from '@commitlog/cluster/internal';
+import { AgentError, type HostNames } from '@commitlog/cluster';
+import {
+  addressText,
+  joinIfNew,
+  KeyringFile,
+  openNodeDirectory,
+  openNodeJournal,
+  Quarantine,
+} from '@commitlog/cluster/internal';
 import { cursorsIn } from '@commitlog/groups/internal';
 import {
   type Address,
@@ -236,7 +243,7 @@ export class Agent {
   }
 
   async #start(): Promise<void> {
-    const { files, logger, version } = this.#with;
+    const { files, clock, logger, version } = this.#with;
     const configuration = this.#configuration;
     this.#security = await openSecurity(configuration, this.#with);
     const { nodeId, peers, tokens, security } = this.#security;
@@ -245,7 +252,12 @@ export class Agent {
     const metrics = this.#newMetrics(this.#security);
     await this.#serveAdmin(metrics, nodeId);
     await this.#openKeyring();
-    const directory = await DataDirectory.open(configuration['data-dir'], { files });
+    const { bootstrap, 'cluster-name': clusterName, 'upgrade.assume-stopped': assumesStopped } = configuration;
+    const join = configuration.join.map(addressText);
+    const directory = await openNodeDirectory(
+      { path: configuration['data-dir'], nodeId, clusterName, join, assumesStopped },
+      { files, clock, logger, credentials: peers.ofAnyNode, signal: this.#abort.signal },
+    );
     this.#closing.add('the data directory', () => directory.close());
     const descriptorsMax = this.#shares.grpcDescriptorsMax;
     const servers = new GrpcServers(
@@ -254,12 +266,11 @@ export class Agent {
     );
     this.#servers = servers;
     this.#closing.add('the server', () => servers.inside?.stop());
-    const { join, bootstrap, 'cluster-name': clusterName } = configuration;
     const finalizesManually = configuration['upgrade.finalize'] === 'manual';
     // No former peer can know a port that the system has just chosen.
     const bootstrapWaitMs = configuration.listen.port === 0 ? 0 : configuration['bootstrap-wait'];
     await joinIfNew(
-      { nodeId, clusterName, bootstrap, bootstrapWaitMs, join: join.map(addressText), finalizesManually },
+      { nodeId, clusterName, bootstrap, bootstrapWaitMs, join, finalizesManually },
       {
         ...{ ...this.#with, directory, credentials: peers.ofAnyNode, signal: this.#abort.signal },
         serve: (newcomer) => servers.startInside(newcomer),

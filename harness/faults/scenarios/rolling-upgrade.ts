@@ -12,8 +12,7 @@ export const rollingUpgrade: Scenario = {
   name: 'rolling-upgrade',
   cycles: 2,
   logs: 100,
-  // It has many logs, but a lower protocol number.
-  release: '0125ea8',
+  release: 'd067e7ff0',
   isSdk: true,
   cycle: async ({ cluster, disturbAppends }) => {
     for (const node of cluster.nodes) {

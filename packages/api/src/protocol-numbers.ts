@@ -119,9 +119,12 @@ export const protocolNumbers = {
   orderedConcurrency: 19,
 } as const;
 
-/** The protocol numbers that this release knows, both included. */
+/**
+ * The protocol numbers that this release knows, both included. A cluster with a lower one is
+ * upgraded by stopping all nodes (packages/cluster/src/node/older-cluster.ts).
+ */
 export const peerProtocol: { readonly min: number; readonly max: number } = {
-  min: protocolNumbers.first,
+  min: 18,
   max: Math.max(...Object.values(protocolNumbers)),
 };
 

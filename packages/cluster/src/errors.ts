@@ -8,6 +8,8 @@ export type AgentErrorCode =
   | 'no-cluster'
   /** There is a cluster already, so no second one is created. */
   | 'bootstrap-refused'
+  /** Nodes of the cluster may still run with a protocol number that this release does not know. */
+  | 'older-cluster'
   /** The node's data is an older copy, or conflicts with that of the cluster. */
   | 'quarantined'
   /** A setting contradicts what was found. */

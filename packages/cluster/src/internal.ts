@@ -33,6 +33,7 @@ export { joinIfNew, type NewcomerHandlers } from './node/joining.js';
 export { membershipService } from './node/membership-service.js';
 export { type NodeJournal, openNodeJournal, readNodeJournal } from './node/node-journal.js';
 export { type NodeComponents, type NodeParts, type NodeSettings, openParts, otherNodesOf } from './node/node-parts.js';
+export { openNodeDirectory } from './node/older-cluster.js';
 export { processorAlarms } from './node/processor-alarms.js';
 export { syncReports } from './node/sync-reports.js';
 export { askNode } from './peers/ask-node.js';

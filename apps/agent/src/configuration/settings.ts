@@ -73,6 +73,7 @@ interface Settings {
   readonly zone: Setting<string>;
   readonly 'target-voters': Defaulted<1 | 3 | 5>;
   readonly 'upgrade.finalize': Defaulted<'automatic' | 'manual'>;
+  readonly 'upgrade.assume-stopped': Defaulted<boolean>;
   readonly 'voter.stable-for': Defaulted<number>;
   readonly 'voter.replace-after': Defaulted<number>;
   readonly 'raft.election-timeout': Defaulted<number>;
@@ -251,6 +252,11 @@ export const settings: Settings = {
     kind: choice(['automatic', 'manual']),
     what: 'automatic: an upgrade is final once all nodes run the new release; manual, on any node: it can be rolled back until `commitlog cluster finalize`',
     default: 'automatic',
+  },
+  'upgrade.assume-stopped': {
+    kind: boolean,
+    what: 'in an upgrade that needs a stop of all nodes: count nodes that do not answer as stopped, instead of waiting for them',
+    default: 'false',
   },
   'voter.stable-for': {
     kind: duration(1, day),

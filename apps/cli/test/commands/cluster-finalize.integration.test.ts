@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { typed } from '../command-line.js';
 
 const newest = peerProtocol.max;
-const earlier = 16;
+const earlier = peerProtocol.min;
 const manual = { 'upgrade.finalize': 'manual' } as const;
 const patience = { timeout: 60_000 };
 
@@ -16,7 +16,7 @@ async function clusterOf(nodes: number, settings = {}) {
   return { cluster, run, status: async () => JSON.parse((await run('cluster status --json')).out) };
 }
 
-/** A cluster with the number of release 0.3.0, whose nodes were upgraded. Only n3 is manual. */
+/** A cluster with the lowest number, whose nodes were upgraded. Only n3 is manual. */
 async function upgradedCluster() {
   Object.assign(peerProtocol, { max: earlier });
   const created = await clusterOf(3).finally(() => Object.assign(peerProtocol, { max: newest }));
@@ -33,10 +33,11 @@ async function upgradedCluster() {
 
 it('keeps the protocol number until the command, and says so', async () => {
   const { cluster, run, status } = await upgradedCluster();
+  await run('log create orders --partitions 2 --compact');
   const { out } = await run('cluster status');
   expect(out).toMatch(/The upgrade waits for `commitlog cluster finalize --servers \S+ --insecure`\./);
-  expect(out).toMatch(/protocol +16\n +upgrade +to protocol \d+; .* manual on n3\n +waiting +journal, /);
-  expect((await run('quota set append importer 50MB')).err).toContain('`commitlog cluster finalize --servers ');
+  expect(out).toMatch(/protocol +18\n +upgrade +to protocol \d+; .* manual on n3\n +waiting +key placement, /);
+  expect((await run('log change orders --key-placement any')).err).toContain('`commitlog cluster finalize --servers ');
 
   await cluster.stopNode('n3');
   expect(await run('cluster finalize')).toMatchObject({

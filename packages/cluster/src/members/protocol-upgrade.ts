@@ -37,6 +37,9 @@ const everyMs = 1000;
  *
  * If a handshake asks for it, the leader waits for {@link finalize}. That needs no stored state: a
  * node that is down proves nothing, so it holds the number back as well.
+ *
+ * The lowest number of this release needs neither proofs nor an operator. Each node has noted it
+ * before it opened a log (`openNodeDirectory`), so there is no way back to keep open.
  */
 export class ProtocolUpgrade {
   readonly #with: ProtocolUpgradeComponents;
@@ -121,6 +124,7 @@ export class ProtocolUpgrade {
     const { log, gossipOf } = this.#with;
     const state = decodeClusterState(log.metadata);
     if (!log.member.isLeader || state === undefined || state.protocol >= peerProtocol.max) return;
+    if (state.protocol < peerProtocol.min) return await this.#commitLowest();
     // Gossip is only a hint: it avoids handshakes during an upgrade, and never leads to a commit.
     const isHinted = this.#nodes(state).every((node) => protocolHintOf(gossipOf(node)) > state.protocol);
     if (!isHinted || this.pending !== undefined) return;
@@ -128,6 +132,16 @@ export class ProtocolUpgrade {
     const protocol = Math.min(...numbersIn(proofs));
     const isManual = [...proofs.values()].some((proof) => proof?.finalizesManually);
     if (protocol > state.protocol && !isManual && !this.#stopped.signal.aborted) await this.#commit(protocol, proofs);
+  }
+
+  async #commitLowest(): Promise<void> {
+    const { log, logger } = this.#with;
+    const protocol = peerProtocol.min;
+    await log.changeMetadata((current) => {
+      const now = decodeClusterState(current)!;
+      return encodeClusterState({ ...now, protocol: Math.max(now.protocol, protocol) });
+    });
+    logger.info({ protocol }, `the cluster uses protocol number ${protocol} from now on, the lowest of this release`);
   }
 
   /** @returns false if a node has joined since the handshakes, and so has proved nothing */

@@ -2,7 +2,7 @@ import { peerProtocol, type peerV1 } from '@commitlog/api/peer';
 import { backoffMs, type Clock, type Logger, type Random, sleep } from '@commitlog/runtime';
 import { AgentError } from '../errors.js';
 import { type DataDirectory, type Identity, newId } from '../identity/data-directory.js';
-import { handshakeOf } from '../peers/handshake.js';
+import { olderClusterError, questionOf } from '../peers/handshake.js';
 import type { Introduction } from '../peers/identify.js';
 import { createsAtOnce, type Newcomer, othersOf } from './newcomer.js';
 
@@ -53,7 +53,7 @@ export function knownIdentity(
  * Gives a new data directory its identity: of a node of the cluster that answers, or of the first
  * node of a new cluster.
  *
- * @throws AgentError `no-cluster`, `bootstrap-refused`, `stopped`
+ * @throws AgentError `no-cluster`, `bootstrap-refused`, `older-cluster`, `stopped`
  */
 export async function settleIdentity(
   directory: DataDirectory,
@@ -113,8 +113,9 @@ async function joinedOrCreated(init: SettleInit, components: SettleComponents): 
     const answers = await askAll(others, init, components);
     const member = answers.map(({ introduction }) => introduction).find((each) => each && isMember(each));
     if (member !== undefined) {
-      const { clusterId, protocolMin } = member.handshake;
       // The lowest number that a member speaks is the one that its cluster uses.
+      const { clusterId, protocolMin } = member.handshake;
+      if (protocolMin < peerProtocol.min) throw olderClusterError(member.handshake);
       return { clusterId, protocol: protocolMin, state: 'joining' };
     }
     const obstacles = answers.flatMap((answer) => (bootstrap ? obstacleToCreating(answer, init) : whyNot(answer)));
@@ -174,7 +175,7 @@ async function askAll(
   { identify, signal }: SettleComponents,
 ): Promise<readonly Answer[]> {
   signal.throwIfAborted();
-  const self = handshakeOf({ clusterId: '', nodeId, storageId });
+  const self = questionOf({ clusterId: '', nodeId, storageId });
   const answers = await Promise.all(
     targets.map(async (target): Promise<Answer> => {
       try {

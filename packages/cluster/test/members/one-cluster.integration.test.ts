@@ -1,4 +1,5 @@
 import { anonymous } from '@commitlog/api';
+import { peerProtocol } from '@commitlog/api/peer';
 import { SeededRandom, SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import { DataDirectory, type Identity, newId } from '../../src/identity/data-directory.js';
@@ -39,7 +40,14 @@ async function run(seed: string): Promise<Outcome> {
       const directory = await DataDirectory.open('/data', new SimulatedDisk());
       if (at === member) {
         const { storageId, clusterName } = init;
-        await directory.save({ clusterId: before!, protocol: 2, state: 'whole', clusterName, nodeId, storageId });
+        await directory.save({
+          clusterId: before!,
+          protocol: peerProtocol.min,
+          state: 'whole',
+          clusterName,
+          nodeId,
+          storageId,
+        });
       }
       running.set(advertised, { init, directory });
       if (directory.identity !== undefined) return directory.identity;

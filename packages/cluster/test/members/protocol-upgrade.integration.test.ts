@@ -11,7 +11,7 @@ import { handshakeOf } from '../peers/nodes.js';
 
 interface FakeNode {
   status?: 'alive' | 'failed';
-  /** The protocol number in gossip. The first release publishes none. */
+  /** The protocol number in gossip. Default: the lowest. */
   hint?: number;
   /** The protocol number in the node's handshake. */
   proves?: number;
@@ -21,12 +21,12 @@ interface FakeNode {
   seemsManual?: boolean;
 }
 
-const newest = peerProtocol.max;
+const { min: lowest, max: newest } = peerProtocol;
 const patience = { timeout: 120_000 };
 
-/** The leader `n1` and its peers, in a cluster that the first release has created. */
-function leaderOf(peers: Record<string, FakeNode>, removed: string[] = []) {
-  const state = { clusterId: 'c1', targetVoters: 3 as const, protocol: 1, removed: new Set(removed) };
+/** The leader `n1` and its peers, in a cluster that an earlier release has created. */
+function leaderOf(peers: Record<string, FakeNode>, removed: string[] = [], protocol = lowest) {
+  const state = { clusterId: 'c1', targetVoters: 3 as const, protocol, removed: new Set(removed) };
   const nodes: Record<string, FakeNode> = { n1: { hint: newest }, ...peers };
   let metadata = encodeClusterState(state);
   const log = {
@@ -39,14 +39,14 @@ function leaderOf(peers: Record<string, FakeNode>, removed: string[] = []) {
     },
   };
   const directory = {
-    identity: { nodeId: 'n1', protocol: 1 } as Identity,
+    identity: { nodeId: 'n1', protocol: lowest } as Identity,
     change: async (values: Partial<Identity>) => {
       directory.identity = { ...directory.identity, ...values };
     },
   };
   const wakeup = new Wakeup({ clock: new SimulatedClock() });
   const prove = vi.fn<(node: string) => Promise<peerV1.Handshake>>(async (node) => {
-    const { status = 'alive', proves = nodes[node]!.hint ?? 1 } = nodes[node]!;
+    const { status = 'alive', proves = nodes[node]!.hint ?? lowest } = nodes[node]!;
     if (status === 'failed') throw new Error('no answer');
     return { ...handshakeOf(node), protocolMax: proves, finalizesManually: nodes[node]!.isManual };
   });
@@ -55,7 +55,7 @@ function leaderOf(peers: Record<string, FakeNode>, removed: string[] = []) {
     self: { ...handshakeOf('n1'), protocolMax: newest, finalizesManually: nodes.n1!.isManual },
     nodes: () => Object.keys(nodes),
     gossipOf: (name: string) => {
-      const { status = 'alive', hint, isManual, seemsManual = isManual } = nodes[name]!;
+      const { status = 'alive', hint = lowest, isManual, seemsManual = isManual } = nodes[name]!;
       return { name, status, tags: { [tagNames.protocol]: hint, [tagNames.manual]: seemsManual } };
     },
     roster: { addressOf: () => '127.0.0.1:1' },
@@ -73,7 +73,7 @@ function leaderOf(peers: Record<string, FakeNode>, removed: string[] = []) {
 it('raises the number once every node has proved that it knows it', async () => {
   const { nodes, upgrade, directory, protocol, look } = leaderOf({ n2: { hint: newest }, n3: {} });
   await look();
-  expect(protocol()).toBe(1);
+  expect(protocol()).toBe(lowest);
   expect(upgrade.heldBackBy).toEqual(['n3']);
   nodes.n3!.hint = newest;
   await look();
@@ -84,12 +84,20 @@ it('raises the number once every node has proved that it knows it', async () => 
   upgrade.stop();
 });
 
+it('commits the lowest number at once, although a node is down and one is manual', async () => {
+  const peers = { n2: { hint: newest, isManual: true }, n3: { hint: 1, status: 'failed' } } as const;
+  const { upgrade, protocol, look } = leaderOf(peers, [], 1);
+  await look();
+  expect(protocol()).toBe(lowest);
+  upgrade.stop();
+});
+
 it('ignores gossip: a node that went back to an old release holds the number', async () => {
-  const { prove, protocol, look, upgrade } = leaderOf({ n2: { hint: newest, proves: 1 } });
+  const { prove, protocol, look, upgrade } = leaderOf({ n2: { hint: newest, proves: lowest } });
   await look();
   await vi.waitFor(() => expect(prove).toHaveBeenCalled(), patience);
   await look();
-  expect(protocol()).toBe(1);
+  expect(protocol()).toBe(lowest);
   upgrade.stop();
 });
 
@@ -97,7 +105,7 @@ it('waits for a node that is down, but not for a removed one', async () => {
   const down = leaderOf({ n2: { hint: newest, status: 'failed' } });
   await down.look();
   expect(down.upgrade.heldBackBy).toEqual(['n2']);
-  expect(down.protocol()).toBe(1);
+  expect(down.protocol()).toBe(lowest);
   down.upgrade.stop();
   const removed = leaderOf({ n2: {} }, ['n2']);
   await vi.waitFor(() => expect(removed.protocol()).toBe(newest), patience);
@@ -110,14 +118,14 @@ it.each(['n1', 'n2'])('keeps the number until it is finalized, if %s is manual',
     [node]: { hint: newest, isManual: true },
   });
   await look();
-  expect(protocol()).toBe(1);
+  expect(protocol()).toBe(lowest);
   expect(prove).not.toHaveBeenCalled();
   expect(upgrade.pending).toEqual({
     protocol: newest,
     manualNodeIds: [node],
-    features: expect.arrayContaining(['large batches', 'log restore']),
+    features: expect.arrayContaining(['key placement']),
   });
-  expect(await upgrade.finalize()).toEqual({ protocol: newest, previousProtocol: 1 });
+  expect(await upgrade.finalize()).toEqual({ protocol: newest, previousProtocol: lowest });
   expect([protocol(), upgrade.pending]).toEqual([newest, undefined]);
   upgrade.stop();
 });
@@ -127,7 +135,7 @@ it.each(['n1', 'n2'])('keeps the number if gossip has not yet heard that %s is m
   const { upgrade, prove, protocol, look } = leaderOf({ n2: { hint: newest }, [node]: manual });
   await look();
   expect(prove).toHaveBeenCalled();
-  expect(protocol()).toBe(1);
+  expect(protocol()).toBe(lowest);
   upgrade.stop();
 });
 
@@ -148,7 +156,7 @@ it.each<[string, Record<string, FakeNode>]>([
     code: 'FAILED_PRECONDITION',
     message: expect.stringContaining(`because ${reason}:`),
   });
-  expect(protocol()).toBe(1);
+  expect(protocol()).toBe(lowest);
   upgrade.stop();
 });
 
@@ -157,7 +165,7 @@ it('does not finalize if a node joins during the handshakes', async () => {
   const finalized = upgrade.finalize();
   nodes.n3 = {};
   await expect(finalized).rejects.toMatchObject({ code: 'ABORTED' });
-  expect(protocol()).toBe(1);
+  expect(protocol()).toBe(lowest);
   upgrade.stop();
 });
 
@@ -169,12 +177,8 @@ it('repeats a finalization without an error, even if a node is down', async () =
   upgrade.stop();
 });
 
-it('refuses larger records until every node can store them', async () => {
-  const { nodes, log, look, protocol, upgrade } = leaderOf({ n2: {} });
-  await expect(setRecordLimit(log, 2 ** 22)).rejects.toMatchObject({ code: 'FAILED_PRECONDITION' });
-  expect(decodeClusterState(log.metadata)!.recordBytesMax).toBeUndefined();
-  nodes.n2!.hint = newest;
-  await look();
+it('keeps the protocol number when the record limit changes', async () => {
+  const { log, protocol, upgrade } = leaderOf({ n2: { hint: newest } });
   await vi.waitFor(() => expect(protocol()).toBe(newest), patience);
   for (const bytes of [0, 2 ** 20 - 1, 2 ** 23 + 1]) {
     await expect(setRecordLimit(log, bytes)).rejects.toMatchObject({ code: 'INVALID_REQUEST' });

@@ -102,6 +102,14 @@ describe('the identity of a data directory', () => {
     expect(await joining).toMatchObject({ clusterId, state: 'joining' });
   });
 
+  it('refuses to join a cluster with a lower protocol number, and stays new', async () => {
+    const disk = new SimulatedDisk();
+    const older = { handshake: { ...member.handshake, protocolMin: 17, protocolMax: 18 } };
+    const refused = { code: 'older-cluster', message: expect.stringContaining('"n1" runs with protocol number 17') };
+    await expect(settled({ join: ['a:1'] }, { 'a:1': older }, { disk })).rejects.toMatchObject(refused);
+    expect(await disk.files.list('/data')).not.toContain('IDENTITY');
+  });
+
   it('says why it cannot join, and repeats it every ten seconds', async () => {
     const warnings = await warningsOf({ join: ['a:1', 'b:1'] }, { 'b:1': newNode('n3') }, 50);
     const why = 'a:1: the certificate is of another cluster; b:1: node "n3" has not joined a cluster itself';
