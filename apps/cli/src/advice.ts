@@ -69,7 +69,7 @@ export const advice: Readonly<Record<ApiErrorCode | CommitlogErrorCode, string>>
   FAILED_PRECONDITION: 'Read the message: it names the missing condition.',
   ABORTED: 'Read the current state, and decide again.',
   OUT_OF_RANGE: 'Use a position within the range that the message names.',
-  UNIMPLEMENTED: 'Upgrade the server, or use an older client: the server does not know the method.',
+  UNIMPLEMENTED: 'Upgrade the server: it does not know the method.',
   INTERNAL: "Report this defect with the entry that `id` identifies in the server's log.",
   UNAVAILABLE:
     'Check the address, whether the server is running, and the certificates: a failed TLS handshake also causes this error.',

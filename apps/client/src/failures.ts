@@ -31,6 +31,11 @@ export function namesPartitions(error: unknown): boolean {
   return refusal instanceof ApiError && refusal.code === 'LOG_NOT_FOUND' && 'partitions' in refusal.metadata;
 }
 
+/** Whether a gRPC server does not know the method. An HTTP server causes the same code. */
+export function lacksMethod(error: unknown): boolean {
+  return error instanceof ApiError && error.code === 'UNIMPLEMENTED' && !('http_status' in error.metadata);
+}
+
 /** Ends a denial for a partition. A server must not reveal that the log is one. */
 export function missingRuleText(name: string): string {
   return `: for the partitions of "${name}", a rule must name "${name}/*"`;
@@ -50,7 +55,7 @@ export function refusesRecords({ code, outcome }: CommitlogError): boolean {
 export function toCommitlogError(
   cause: ApiError,
   values: CommitlogErrorValues = {},
-  message: string = cause.message,
+  message: string = lacksMethod(cause) ? `${cause.message}: upgrade the servers` : cause.message,
 ): CommitlogError {
   const numberOf = (name: string): number | undefined => {
     const text = cause.metadata[name];
@@ -70,7 +75,7 @@ export function toCommitlogError(
   });
 }
 
-/** `undefined` if the archive is not the cause, or the server runs an earlier release. */
+/** `undefined` if the archive is not the cause. */
 export function archiveProblemOf({ metadata }: ApiError): ArchiveProblem | undefined {
   if (metadata.archive === 'damaged') return { problem: 'damaged', continueAt: Number(metadata.continue_at) };
   return metadata.archive === undefined ? undefined : { problem: 'unavailable' };

@@ -53,9 +53,6 @@ export class VerifyReport {
 
   add(response: replicasV1.VerifyLogsResponse): void {
     if (!this.hasBegun && response.isCatalogUnconfirmed) this.#omitLogs('the newest logs: the catalog has no leader');
-    if (!this.hasBegun && this.#readsArchive && response.archiveBytes === undefined) {
-      this.#omitLogs('archived records: the server runs an earlier release');
-    }
     this.#last = response;
     if (response.verified === undefined) return;
     const { log, nodes, differences, omissions, missingObjects, archive } = response.verified;

@@ -1,4 +1,3 @@
-import { ApiError } from '@commitlog/api';
 import type { Command } from 'commander';
 import { type ConnectionOptions, withConnection } from '../connection.js';
 import type { Invocation } from '../invocation.js';
@@ -18,9 +17,9 @@ export function clusterFinalizeCommand(parent: Command, invocation: Invocation):
     .addHelpText('after', help)
     .action((options: ConnectionOptions) =>
       withAdminChange(options, invocation, async (admin) => {
-        const { protocol, previousProtocol } = await admin
-          .leader((client, timeoutMs) => client.finalizeUpgrade({}, { timeoutMs }))
-          .catch(explainEarlierLeader);
+        const { protocol, previousProtocol } = await admin.leader((client, timeoutMs) =>
+          client.finalizeUpgrade({}, { timeoutMs }),
+        );
         const text =
           protocol === previousProtocol
             ? `nothing to finalize: the cluster already uses protocol number ${protocol}\n`
@@ -28,11 +27,4 @@ export function clusterFinalizeCommand(parent: Command, invocation: Invocation):
         invocation.print({ json: { protocol, previousProtocol }, text });
       }),
     );
-}
-
-/** The usual advice for an unknown method includes an older client, which does not help here. */
-function explainEarlierLeader(error: unknown): never {
-  if (!(error instanceof ApiError) || error.code !== 'UNIMPLEMENTED') throw error;
-  const message = 'cannot finalize the upgrade, because the leader runs an older release: upgrade all nodes first';
-  throw new ApiError('FAILED_PRECONDITION', message, { cause: error });
 }

@@ -243,7 +243,7 @@ async function statusOf(admin: Admin) {
     Promise.all([
       client.getClusterStatus({}, { timeoutMs }),
       client.listMembers({}, { timeoutMs }),
-      // Unknown to earlier releases, and to a node that has no copy of the catalog yet.
+      // Unknown to a node that has no copy of the catalog yet.
       client.getLogsHealth({}, { timeoutMs }).catch(() => undefined),
       Promise.resolve(client),
     ]),

@@ -68,7 +68,7 @@ function namesOf(invocation: Invocation): Names {
         yield* logs.list();
         yield* logs.list({ partitioned: true });
       });
-      // An older cluster has no other, and one that does not answer has this one, too.
+      // A cluster that does not answer has this one, too.
       return names.length === 0 ? [defaultLog] : names;
     },
     // Kafka's clients choose any name, and bash would insert it without quotes.

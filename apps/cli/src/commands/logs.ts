@@ -471,6 +471,6 @@ async function list(logs: Logs, prefix: string, options: ListOptions, { print, w
   const unknown = rows.filter(({ bytes }) => bytes === undefined).length;
   if (sort !== 'size' || unknown === 0) return;
   world.err.write(
-    `commitlog: warning: the size is unknown for ${some(unknown, 'log')} at the end of the list, because nodes are down or run an earlier release\n`,
+    `commitlog: warning: the size is unknown for ${some(unknown, 'log')} at the end of the list, because nodes are down\n`,
   );
 }

@@ -32,10 +32,3 @@ it('names the missing objects of an archive, with status 1', () => {
   expect(report.result.text).toMatch(/^missing in the archive of orders: s3:.*7\n.*: archived records are missing\n$/);
   expect(report.result.json).toMatchObject({ missingObjects: [{ log: 'orders', object: 's3://acme/7' }] });
 });
-
-it('does not pass a server that ignores the request to read archives', () => {
-  const report = new VerifyReport({ readsArchive: true });
-  report.add(replicasV1.VerifyLogsResponse.fromPartial({ logsTotal: 1, logsDone: 1 }));
-  expect(report.status).toBe(3);
-  expect(report.result.text).toContain('archived records: the server runs an earlier release');
-});

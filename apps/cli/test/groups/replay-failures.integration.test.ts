@@ -72,9 +72,3 @@ it('says what it has replayed and skipped before a failure', async () => {
   expect(err).toContain('skipped 3 trimmed records of "orders.dead"');
   expect(err).toContain('replayed 2 records to "orders"\ncommitlog: replayed at least 1 record to "returns"');
 });
-
-it('finds the upgraded server, and says what to do if there is none', async () => {
-  const [earlier, upgraded] = [await serve(() => fail('UNIMPLEMENTED')), await serve(() => ({ replayed: 1n }))];
-  expect(lastLine((await run(`${earlier},${upgraded}`)).out)).toMatchObject({ records: 2 });
-  expect((await run(earlier)).err).toContain('upgrade at least one of them, or replay with the command line');
-});

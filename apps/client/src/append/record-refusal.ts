@@ -7,7 +7,6 @@ import {
   type RecordView,
   records,
 } from '@commitlog/record';
-import { isUnmarkedJsonRefusal } from '../earlier-releases.js';
 import type { CommitlogError } from '../errors.js';
 import { invalidCall, unencodable } from '../failures.js';
 import type { PendingAppend, PendingBatch } from './pending-batch.js';
@@ -27,12 +26,10 @@ const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
  */
 export function invalidAppendsOf(batch: PendingBatch): Map<PendingAppend, ApiError> {
   const { refusal } = batch;
-  for (const rule of refusal === undefined ? [] : brokenRulesOf(refusal)) {
-    batch.divide();
-    const invalid = appendsBreaking(rule, batch, refusal!);
-    if (invalid.size > 0) return invalid;
-  }
-  return new Map();
+  const rule = refusal && brokenRuleOf(refusal);
+  if (rule === undefined) return new Map();
+  batch.divide();
+  return appendsBreaking(rule, batch, refusal!);
 }
 
 /** What a log demands of its records. */
@@ -52,7 +49,7 @@ export function expectedRefusalOf(record: RecordInput, log: string, rules: Recor
   if (rules.needsKey && view.key === undefined) {
     return invalidCall(`log "${log}" takes only records with a key, because it is compacted: found one without`);
   }
-  const problem = rules.needsJson && !isTombstone(view) ? jsonProblemOf(view) : undefined;
+  const problem = rules.needsJson ? jsonProblemOf(view) : undefined;
   return problem && invalidCall(`log "${log}" takes only JSON: ${problem.message}`, problem);
 }
 
@@ -86,22 +83,17 @@ function appendsBreaking(
   return invalid;
 }
 
-/** The rules that may have caused a refusal. The first one that finds a record counts. */
-function brokenRulesOf(error: ApiError): readonly Rule[] {
-  if (error.code !== 'INVALID_REQUEST') return [];
-  const { problem = isUnmarkedJsonRefusal(error) ? 'not-json' : undefined } = error.metadata;
-  if (problem === 'no-key') return [({ key }) => (key === undefined ? new Error('the key is missing') : undefined)];
-  if (problem !== 'not-json') return [];
-  // Only the JSON logs of earlier releases refuse tombstones, and the refusal does not say so.
-  return [
-    (record) => (isTombstone(record) ? undefined : jsonProblemOf(record)),
-    (record) => (isTombstone(record) ? new Error('a tombstone needs all nodes to run a newer release') : undefined),
-  ];
+/** `undefined` if the refusal has another cause than a record. */
+function brokenRuleOf({ code, metadata: { problem } }: ApiError): Rule | undefined {
+  if (code !== 'INVALID_REQUEST') return undefined;
+  if (problem === 'no-key') return ({ key }) => (key === undefined ? new Error('the key is missing') : undefined);
+  return problem === 'not-json' ? jsonProblemOf : undefined;
 }
 
-function jsonProblemOf({ value }: RecordView): Error | undefined {
+function jsonProblemOf(record: RecordView): Error | undefined {
+  if (isTombstone(record)) return undefined;
   try {
-    JSON.parse(decoder.decode(value));
+    JSON.parse(decoder.decode(record.value));
     return undefined;
   } catch (error) {
     return error as Error;

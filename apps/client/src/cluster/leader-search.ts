@@ -38,7 +38,7 @@ export class LeaderSearch {
       if (outcome === 'silent') break;
       if (outcome === 'led') continue;
       this.#soughtTerm ??= term;
-      // Servers of earlier releases answer at once.
+      // A server may answer without waiting.
       await pause();
     }
     this.#isRunning = false;

@@ -1,6 +1,5 @@
 import { ApiError, fromStatus, type logV1, type manyLogsV1, type ServiceClient } from '@commitlog/api/client';
 import { type Clock, sleep, type Timer } from '@commitlog/runtime';
-import { isOfEarlierRelease, locateEach } from '../earlier-releases.js';
 import { AnswerTime } from './answer-time.js';
 import { serverKey } from './balancer.js';
 import { answerOf, type ClusterAnswer, type Directory, hasLeader } from './directory.js';
@@ -223,18 +222,11 @@ export class LogLocator {
     server: string | undefined,
     timeoutMs: number,
   ): Promise<Answers> {
-    const { log: client, manyLogs, cluster } = this.#with;
+    const { manyLogs, cluster } = this.#with;
     const settings = { timeoutMs, ...(server !== undefined && { metadata: { [serverKey]: server } }) };
-    try {
-      const response = await manyLogs.locateLogs({ logs, forAppend }, settings);
-      cluster.setClusterServers(response.servers.map(({ rpcAddr }) => rpcAddr));
-      return new Map(logs.map((log, at) => [log, locationOf(response, at)]));
-    } catch (error) {
-      if (!isOfEarlierRelease(error)) throw error;
-      const { servers, responses } = await locateEach(client, logs, settings);
-      cluster.setClusterServers(servers.map(({ rpcAddr }) => rpcAddr));
-      return new Map(responses.map((each, at) => [logs[at]!, each instanceof ApiError ? each : answerOf(each)]));
-    }
+    const response = await manyLogs.locateLogs({ logs, forAppend }, settings);
+    cluster.setClusterServers(response.servers.map(({ rpcAddr }) => rpcAddr));
+    return new Map(logs.map((log, at) => [log, locationOf(response, at)]));
   }
 }
 

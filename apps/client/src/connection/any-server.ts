@@ -1,11 +1,10 @@
 import { ApiError } from '@commitlog/api/client';
 import { Backoff, sleep } from '@commitlog/runtime';
-import { featureMissing, isOfEarlierRelease } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { aborted, closed, isPassing, toCommitlogError } from '../failures.js';
 import type { LogScope } from './log-scope.js';
 
-/** Fields of a request that make it conditional. Servers of earlier releases ignore them. */
+/** Fields of a request that make it conditional. */
 export interface Condition {
   readonly unchangedSince?: bigint | undefined;
   readonly logId?: string | undefined;
@@ -25,8 +24,6 @@ export interface AnyServerOptions<C = Condition> {
   readonly isShortRead?: boolean;
   /** Shortens the client's deadline for this call. */
   readonly deadlineMs?: number;
-  /** What servers of an earlier release cannot do, such as `manage logs`. */
-  readonly feature: string;
   /** Ends the message of a missed deadline. Default: the advice to check the majority. */
   readonly deadlineAdvice?: string;
   /** No further attempt begins once it is aborted. */
@@ -49,9 +46,9 @@ const majorityAdvice = 'check that a majority of the nodes is running';
 export async function askAnyServer<T, C extends object = Condition>(
   scope: LogScope,
   call: (how: CallTimeout, condition: C) => Promise<T>,
-  options: AnyServerOptions<C>,
+  options: AnyServerOptions<C> = {},
 ): Promise<T> {
-  const { isRepeatable = true, isShortRead = false, feature, deadlineAdvice, signal, readCondition } = options;
+  const { isRepeatable = true, isShortRead = false, deadlineAdvice, signal, readCondition } = options;
   const { clock, random } = scope.components;
   const deadlineMs = Math.min(options.deadlineMs ?? Number.POSITIVE_INFINITY, scope.init.deadlineMs);
   let endMs = clock.monotonicMs() + deadlineMs;
@@ -96,8 +93,7 @@ export async function askAnyServer<T, C extends object = Condition>(
       // The server reports an open transaction shortly before the deadline of the attempt.
       const isBlocked = error.metadata.problem === 'open-transaction' && attemptEndMs === endMs;
       const isOver = isBlocked || clock.monotonicMs() + delayMs >= endMs;
-      if (isOver || !mayRepeat(error, isRepeatable || condition === undefined))
-        throw explained(error, feature, deadlineAdvice);
+      if (isOver || !mayRepeat(error, isRepeatable || condition === undefined)) throw explained(error, deadlineAdvice);
       if (error.code === 'ABORTED' && readCondition !== undefined) condition = undefined;
       scope.connections.requireFittingTls();
       attemptEndMs = endMs;
@@ -112,7 +108,7 @@ function mayRepeat(error: ApiError, isRepeatable: boolean): boolean {
   return error.code === 'ABORTED' || (isRepeatable ? isPassing(error) : error.retry === 'yes');
 }
 
-function explained(error: ApiError, feature: string, deadlineAdvice = majorityAdvice): CommitlogError {
+function explained(error: ApiError, deadlineAdvice = majorityAdvice): CommitlogError {
   if (error.code === 'DEADLINE_EXCEEDED') {
     const hasAdvice = error.metadata.problem === 'open-transaction';
     const message = hasAdvice ? error.message : `${error.message}: ${deadlineAdvice}`;
@@ -122,6 +118,5 @@ function explained(error: ApiError, feature: string, deadlineAdvice = majorityAd
     const message = 'other changes to this log or group prevented the call until its deadline: try again';
     return new CommitlogError('UNAVAILABLE', message, { retryable: true, cause: error });
   }
-  if (isOfEarlierRelease(error)) return featureMissing(feature, error);
   return toCommitlogError(error, { retryable: isPassing(error) });
 }

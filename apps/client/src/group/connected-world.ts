@@ -2,7 +2,6 @@ import { ApiError, type groupsV1 } from '@commitlog/api/client';
 import type { RecordInput, RecordView } from '@commitlog/record';
 import { type Clock, isJson, type Random } from '@commitlog/runtime';
 import type { LogScope } from '../connection/log-scope.js';
-import { groupsMissing, isOfEarlierRelease } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { isPassing, toCommitlogError } from '../failures.js';
 import { findLog } from '../logs/log-lookup.js';
@@ -211,12 +210,9 @@ export class ConnectedWorld implements GroupWorld {
   }
 }
 
-/**
- * Whether a stream has reached a server that does not coordinate the groups, perhaps one of an
- * earlier release.
- */
+/** Whether a stream has reached a server that does not coordinate the groups. */
 function isElsewhere(error: unknown): boolean {
-  return error instanceof ApiError && ['NOT_LEADER', 'NO_LEADER', 'UNIMPLEMENTED'].includes(error.code);
+  return error instanceof ApiError && (error.code === 'NOT_LEADER' || error.code === 'NO_LEADER');
 }
 
 function unanswered(timeoutMs: number): ApiError {
@@ -226,5 +222,5 @@ function unanswered(timeoutMs: number): ApiError {
 
 function rethrow(error: unknown): never {
   if (!(error instanceof ApiError)) throw error;
-  throw isOfEarlierRelease(error) ? groupsMissing(error) : toCommitlogError(error, { retryable: isPassing(error) });
+  throw toCommitlogError(error, { retryable: isPassing(error) });
 }

@@ -41,10 +41,7 @@ type Call<T> = (client: Client, how: CallTimeout, condition: Condition) => Promi
 
 /** Maximum number of entries in one response. */
 const pageMax = 1000;
-/** How often each server may refuse a replay. An upgraded one may still be connecting. */
-const refusalsMax = 5;
 const askAgainMs = 100;
-const jobsFeature = 'list, retry or skip single jobs';
 
 /** Manages consumer groups through any server of the cluster. */
 export class GroupsClient implements Groups {
@@ -131,7 +128,7 @@ export class GroupsClient implements Groups {
     let after = '';
     do {
       const request = { group: named(name), logs: [options.logs ?? []].flat(), after, limit: 0 };
-      const { jobs, next } = await this.#call((client, how) => client.listJobs(request, how), { feature: jobsFeature });
+      const { jobs, next } = await this.#call((client, how) => client.listJobs(request, how));
       yield* jobs.map(jobOf);
       after = next;
     } while (after !== '');
@@ -150,7 +147,7 @@ export class GroupsClient implements Groups {
     requireWithin('offset', job.offset, 0, Number.MAX_SAFE_INTEGER);
     const request = { group: named(name), log: job.log, offset: BigInt(job.offset) };
     // A repetition could use a second attempt, or be refused because the first call has worked.
-    await this.#call((client, how) => client[method](request, how), { feature: jobsFeature, isRepeatable: false });
+    await this.#call((client, how) => client[method](request, how), { isRepeatable: false });
   }
 
   async *replay(group: string, options: ReplayOptions = {}): AsyncGenerator<ReplayStep, void, undefined> {
@@ -165,10 +162,8 @@ export class GroupsClient implements Groups {
       const warning = `group "${group}" does not read a log ${JSON.stringify(log)}: \`commitlog group describe ${shellArgument(group)}\` lists its logs`;
       yield { log, replayed: 0, waiting: 0, skipped: 0, toSource: false, isLast: true, warnings: [warning] };
     }
-    for (const { log, deadLetterLog, takesReplays } of logs) {
-      // A server of an earlier release names no dead-letter logs.
-      const hasNone = deadLetterLog === undefined && takesReplays !== undefined;
-      if (hasNone || (wanted.size > 0 && !wanted.has(log))) continue;
+    for (const { log, deadLetterLog } of logs) {
+      if (deadLetterLog === undefined || (wanted.size > 0 && !wanted.has(log))) continue;
       let after = '';
       do {
         const request = { group, log, after, isToSource: options.toSource === true };
@@ -182,7 +177,7 @@ export class GroupsClient implements Groups {
         } = await this.#replayStep(request, options);
         yield {
           log,
-          ...(deadLetterLog !== undefined && { deadLetterLog }),
+          deadLetterLog,
           replayed: Number(replayed),
           waiting: Number(waiting),
           skipped: Number(skipped),
@@ -211,25 +206,19 @@ export class GroupsClient implements Groups {
     });
   }
 
-  /** The servers get the calls in turn. During an upgrade, only some of them know this one. */
+  /** With `onWaiting`, it keeps trying after the deadline. */
   async #replayStep(
     request: groupsV1.ReplayDeadLettersRequest,
     { onWaiting }: ReplayOptions,
   ): Promise<groupsV1.ReplayDeadLettersResponse> {
-    const { connections, components } = this.#scope;
-    let refusals = 0;
     for (;;) {
       try {
         return await this.#call((client, how) => client.replayDeadLetters(request, how));
       } catch (error) {
-        if (!(error instanceof CommitlogError)) throw error;
-        if (error.code === 'UNSUPPORTED') refusals += 1;
-        else if (error.retryable && onWaiting !== undefined) onWaiting(error);
-        else throw error;
+        if (!(error instanceof CommitlogError && error.retryable) || onWaiting === undefined) throw error;
+        onWaiting(error);
       }
-      const { length } = connections.cluster.addresses;
-      if (refusals > refusalsMax * length) throw replayMissing();
-      if (refusals % length === 0) await sleep(askAgainMs, components.clock);
+      await sleep(askAgainMs, this.#scope.components.clock);
     }
   }
 
@@ -239,18 +228,10 @@ export class GroupsClient implements Groups {
     return { unchangedSince: revision };
   }
 
-  #call<T>(call: Call<T>, options: Partial<AnyServerOptions> = {}): Promise<T> {
+  #call<T>(call: Call<T>, options: AnyServerOptions = {}): Promise<T> {
     const scope = this.#scope;
-    return askAnyServer(scope, (how, condition) => call(scope.groups, how, condition), {
-      feature: 'store cursors',
-      ...options,
-    });
+    return askAnyServer(scope, (how, condition) => call(scope.groups, how, condition), options);
   }
-}
-
-function replayMissing(): CommitlogError {
-  const advice = 'upgrade at least one of them, or replay with the command line or the console of their release';
-  return new CommitlogError('UNSUPPORTED', `the servers that answer run an earlier release: ${advice}`);
 }
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */

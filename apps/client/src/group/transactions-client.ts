@@ -13,7 +13,6 @@ import type {
 
 /** Maximum number of entries in one response. */
 const pageMax = 1000;
-const feature = 'list or abort transactions';
 
 /** Lists and aborts transactions through any server of the cluster. */
 export class TransactionsClient implements Transactions {
@@ -30,7 +29,7 @@ export class TransactionsClient implements Transactions {
     let after = '';
     do {
       const request = { log, includesFinished: options.all === true, after, limit: pageMax };
-      const page = await askAnyServer(scope, (how) => scope.groups.listTransactions(request, how), { feature });
+      const page = await askAnyServer(scope, (how) => scope.groups.listTransactions(request, how));
       yield* page.transactions.map(summaryOf);
       after = page.next;
     } while (after !== '');
@@ -39,7 +38,7 @@ export class TransactionsClient implements Transactions {
   async abort(id: string): Promise<{ readonly state: 'aborting' | 'aborted' }> {
     const scope = this.#scope;
     const request = { id: named('id', id) };
-    const options = { feature, isRepeatable: false };
+    const options = { isRepeatable: false };
     const { state } = await askAnyServer(scope, (how) => scope.groups.abortTransaction(request, how), options);
     return { state: state === 'aborted' ? state : 'aborting' };
   }

@@ -28,7 +28,6 @@ export async function lookUpKey<T>(
     maxBytes: maxBytes === undefined ? undefined : BigInt(maxBytes),
   };
   const options = {
-    feature: 'look up keys',
     deadlineAdvice,
     isShortRead: maxBytes === undefined,
     signal,

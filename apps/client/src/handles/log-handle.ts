@@ -113,7 +113,7 @@ export class LogHandle<T> implements Commitlog<T> {
 
   #getServers(): Promise<logV1.GetServersResponse> {
     const scope = this.#scope;
-    const options = { feature: 'name their cluster', isShortRead: true };
+    const options = { isShortRead: true };
     return askAnyServer(scope, (how) => scope.connections.log.getServers({}, how), options);
   }
 
@@ -377,8 +377,7 @@ export class LogHandle<T> implements Commitlog<T> {
   async finalizeUpgrade(): Promise<{ readonly protocol: number }> {
     const scope = this.#scope;
     // Servers take turns, so the call is repeated until it reaches the leader.
-    const options = { feature: 'finalize an upgrade' };
-    const { protocol } = await askAnyServer(scope, (how) => scope.connections.admin.finalizeUpgrade({}, how), options);
+    const { protocol } = await askAnyServer(scope, (how) => scope.connections.admin.finalizeUpgrade({}, how));
     return { protocol };
   }
 

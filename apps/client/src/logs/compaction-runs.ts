@@ -79,7 +79,7 @@ async function compactLog(
     const request = { log, logId, since };
     const response = await requests.run(() => {
       signal.throwIfAborted();
-      return askAnyServer(scope, (how) => scope.logs.compactLog(request, how), { feature: 'compact logs' });
+      return askAnyServer(scope, (how) => scope.logs.compactLog(request, how));
     });
     signal.throwIfAborted();
     const { isDone, blockedBy } = response;

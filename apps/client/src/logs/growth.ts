@@ -1,8 +1,7 @@
 import { inspect } from 'node:util';
-import type { ApiError, logsV1 } from '@commitlog/api/client';
+import type { logsV1 } from '@commitlog/api/client';
 import type { CallTimeout } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
-import { featureMissing, isOfEarlierRelease } from '../earlier-releases.js';
 import { invalid } from '../failures.js';
 import type { LogChange, LogDescription } from '../public/logs.js';
 import { type ChangeRequest, changeLog, type LogKind, partitionedLogs } from './log-kinds.js';
@@ -33,9 +32,7 @@ export async function grow(
 ): Promise<LogDescription> {
   if (request.enablesCompaction) throw invalid('partitions and compact: a compacted log cannot grow, so give only one');
   const ask = async (dryRun: boolean): Promise<LogDescription> => {
-    const { partitioned } = await service.growPartitionedLog({ ...growth, dryRun }, how).catch((error: ApiError) => {
-      throw isOfEarlierRelease(error) ? featureMissing('add partitions', error) : error;
-    });
+    const { partitioned } = await service.growPartitionedLog({ ...growth, dryRun }, how);
     return describedPartitioned(partitioned);
   };
   if (

@@ -1,6 +1,6 @@
 import type { logsV1, ServiceClient } from '@commitlog/api/client';
 import type { CallTimeout } from '../connection/any-server.js';
-import { featureMissing, isOfEarlierRelease, requireEnabledCompaction } from '../earlier-releases.js';
+import { CommitlogError } from '../errors.js';
 import type { DeletedLog, LogDescription } from '../public/logs.js';
 import { described, describedPartitioned } from './log-messages.js';
 
@@ -10,7 +10,7 @@ type Method<Request, Result> = (service: LogsService, request: Request, how: Cal
 export type ChangeRequest = logsV1.ChangeLogRequest & Pick<logsV1.ChangePartitionedLogRequest, 'keyPlacement'>;
 
 /**
- * The calls that manage one kind of log, each as one attempt. Released servers have separate
+ * The calls that manage one kind of log, each as one attempt. Servers have separate
  * methods for partitioned logs, and refuse their names in those for plain logs.
  */
 export interface LogKind {
@@ -37,14 +37,8 @@ export const plainLogs: LogKind = {
 
 export const partitionedLogs: LogKind = {
   async list(service, request, how) {
-    try {
-      const { partitioned, next } = await service.listPartitionedLogs(request, how);
-      return { logs: partitioned.map(describedPartitioned), next };
-    } catch (error) {
-      // A cluster stores partitioned logs only after all of its nodes were upgraded.
-      if (isOfEarlierRelease(error)) return { logs: [], next: '' };
-      throw error;
-    }
+    const { partitioned, next } = await service.listPartitionedLogs(request, how);
+    return { logs: partitioned.map(describedPartitioned), next };
   },
   change: async (service, { log: name, ...request }, how) =>
     describedPartitioned((await service.changePartitionedLog({ name, ...request }, how)).partitioned),
@@ -57,16 +51,14 @@ export const partitionedLogs: LogKind = {
   purge: (service, { log: name, logId: id }, how) => service.purgePartitionedLog({ name, id }, how),
 };
 
-/** @throws CommitlogError `UNSUPPORTED` if a server of an earlier release has ignored a setting */
+/** @throws CommitlogError `UNSUPPORTED` if a server of release 0.5.0 has ignored `keyPlacement` */
 export async function changeLog(
   service: LogsService,
   { kind, request }: { readonly kind: LogKind; readonly request: ChangeRequest },
   how: CallTimeout,
 ): Promise<LogDescription> {
-  const changed = kind.change(service, request, how);
-  const log = await (request.enablesCompaction ? requireEnabledCompaction(changed) : changed);
-  if (request.archive?.afterMs !== undefined && log.archive === undefined) throw featureMissing('archive logs');
+  const log = await kind.change(service, request, how);
   if (request.keyPlacement === 'any' && log.keyPlacement !== 'any')
-    throw featureMissing('choose the placement of keys');
+    throw new CommitlogError('UNSUPPORTED', 'the servers cannot choose the placement of keys: upgrade them');
   return log;
 }

@@ -14,9 +14,6 @@ export async function findLog(
   // The log with exactly this name comes first. With a higher limit, the server would search all
   // logs with the prefix for further ones that the caller may use.
   const request = { prefix: name, deleted: false, after: '', limit: 1 };
-  const { logs } = await askAnyServer(scope, (how) => scope.logs.listLogs(request, how), {
-    ...options,
-    feature: 'list logs',
-  });
+  const { logs } = await askAnyServer(scope, (how) => scope.logs.listLogs(request, how), options);
   return logs.find(({ log }) => log === name);
 }

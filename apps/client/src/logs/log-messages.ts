@@ -2,7 +2,6 @@
 
 import { inspect } from 'node:util';
 import { isLogName, logNameProblem, logsV1, type PartitionHash } from '@commitlog/api/client';
-import { settingsIgnored } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
 import { ageMsOf } from '../public/duration.js';
@@ -115,15 +114,9 @@ function wireLimit(name: string, value: number | undefined, min: number): bigint
 /**
  * Checks the log that a creation has returned. The servers compare only settings that they get.
  *
- * @throws CommitlogError `LOG_EXISTS`, `UNSUPPORTED`
+ * @throws CommitlogError `LOG_EXISTS`
  */
-export function requireCreated(
-  name: string,
-  { compact, archive }: LogSettings,
-  log: logsV1.LogDescription | undefined,
-): void {
-  if (wireArchive(archive)?.afterMs && log?.archive === undefined) throw settingsIgnored(name, 'an archive');
-  if (compact && log?.compaction === undefined) throw settingsIgnored(name, 'compaction');
+export function requireCreated(name: string, { compact }: LogSettings, log: logsV1.LogDescription | undefined): void {
   if (compact !== false || log?.compaction === undefined) return;
   throw new CommitlogError('LOG_EXISTS', `the log "${name}" exists, and is compacted`);
 }

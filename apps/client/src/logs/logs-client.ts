@@ -3,7 +3,6 @@ import type { logsV1, RestoreCalls } from '@commitlog/api/client';
 import { hasErrorCode } from '@commitlog/runtime';
 import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
-import { settingsIgnored } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
 import { ageMsOf, msOf } from '../public/duration.js';
@@ -94,9 +93,6 @@ export class LogsClient implements Logs {
     const ttlMs = ttl === undefined ? undefined : BigInt(ageMsOf('ttl', ttl));
     const request = { log: named(name), ...wireSettings(settings), contentType, ttlMs, force: settings.force };
     const { log } = await this.#call((client, how) => client.createLog(request, how));
-    if (log?.contentType === undefined && (contentType !== undefined || ttl !== undefined)) {
-      throw settingsIgnored(name, 'type and time to live');
-    }
     requireCreated(name, settings, log);
     return described(log);
   }
@@ -194,7 +190,7 @@ export class LogsClient implements Logs {
     };
     const { startOffset } = await this.#call(
       (client, how, condition) => client.trimLog({ ...request, ...condition }, how),
-      { feature: 'trim logs', readCondition },
+      { readCondition },
     );
     return Number(startOffset);
   }
@@ -290,7 +286,7 @@ export class LogsClient implements Logs {
       return kind.purge(client, request, how);
     };
     try {
-      await this.#call(attempt, { feature: 'purge logs' });
+      await this.#call(attempt);
       return true;
     } catch (error) {
       // The answer to an earlier attempt may have been lost.
@@ -327,11 +323,8 @@ export class LogsClient implements Logs {
     };
   }
 
-  #call<T, C extends object = Condition>(call: Call<T, C>, options: Partial<AnyServerOptions<C>> = {}): Promise<T> {
+  #call<T, C extends object = Condition>(call: Call<T, C>, options: AnyServerOptions<C> = {}): Promise<T> {
     const scope = this.#scope;
-    return askAnyServer(scope, (how, condition) => call(scope.logs, how, condition), {
-      feature: 'manage logs',
-      ...options,
-    });
+    return askAnyServer(scope, (how, condition) => call(scope.logs, how, condition), options);
   }
 }

@@ -2,7 +2,6 @@ import { ApiError } from '@commitlog/api/client';
 import { sleep } from '@commitlog/runtime';
 import { askAnyServer, type CallTimeout } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
-import { isOfEarlierRelease } from '../earlier-releases.js';
 import { isPassing, toCommitlogError } from '../failures.js';
 import { describePartitioned, isMissingOrDenied, type OpenPartitions, wholePartitions } from './partitions-client.js';
 
@@ -46,7 +45,7 @@ export class PartitionWatch {
 
   /** The same, but it is patient. @throws CommitlogError if no server answers within the deadline */
   async refresh(refreshing: Refreshing = { awaitsFences: false }): Promise<void> {
-    const settings = { feature: 'count partitions', isShortRead: true };
+    const settings = { isShortRead: true };
     await this.#refreshBy(refreshing, async () => {
       await askAnyServer(this.#client, (how) => this.#ask(how, refreshing.awaitsFences && this.#hasGrown), settings);
       return true;
@@ -100,7 +99,7 @@ export class PartitionWatch {
     try {
       if (!needsEnds && (await this.#client.logs.countPartitions({ name }, how)).partitions <= logs.length) return;
     } catch (error) {
-      if (isOfEarlierRelease(error) || isMissingOrDenied(error)) return;
+      if (isMissingOrDenied(error)) return;
       throw error;
     }
     const found = await describePartitioned(this.#client, name, how);

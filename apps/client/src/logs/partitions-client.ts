@@ -11,7 +11,6 @@ import {
 } from '@commitlog/api/client';
 import { askAnyServer, type CallTimeout } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
-import { isOfEarlierRelease } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
 import type { AdoptOptions, NewLogSettings, PartitionedLogSettings } from '../public/logs.js';
@@ -26,8 +25,8 @@ export interface OpenPartitions extends PartitionLayout {
 }
 
 /**
- * Succeeds if the log exists with these settings. Partitions that were created before the end of an
- * upgrade are ordinary logs. With `refusesOrdinaryLogs`, the call fails then.
+ * Succeeds if the log exists with these settings. Its partitions may be ordinary logs that have not
+ * been adopted. With `refusesOrdinaryLogs`, the call fails then.
  */
 export async function createPartitioned(
   scope: LogScope,
@@ -40,16 +39,9 @@ export async function createPartitioned(
   const { hash, contentType, ttl } = settings;
   if (ttl !== undefined) throw invalid('ttl: expected none, because partitions would expire one by one. Use retention');
   const request = { name: named(name), partitions, ...wireSettings(settings), force: settings.force };
-  const isBasic =
-    hash !== 'murmur2' && contentType === undefined && (request.compaction ?? request.archive?.afterMs) === undefined;
-  const { logs } = scope;
   const call = (how: CallTimeout) =>
-    logs.createPartitionedLog({ ...request, hash, contentType, refusesOrdinaryLogs }, how).catch((error: unknown) => {
-      if (isBasic && !refusesOrdinaryLogs && isOfEarlierRelease(error)) return logs.openPartitions(request, how);
-      throw error;
-    });
-  const feature = isBasic ? 'create partitioned logs' : 'store these settings of a partitioned log';
-  const created = opened(await askAnyServer(scope, call, { feature }));
+    scope.logs.createPartitionedLog({ ...request, hash, contentType, refusesOrdinaryLogs }, how);
+  const created = opened(await askAnyServer(scope, call));
   requireCreated(name, settings, created.logs[0]);
   return created;
 }
@@ -58,14 +50,13 @@ export async function createPartitioned(
 export async function openPartitioned(scope: LogScope, name: string): Promise<OpenPartitions> {
   const request = { name: named(name) };
   const call = (how: CallTimeout) => scope.logs.describePartitionedLog(request, how);
-  const feature = 'open a partitioned log without its number of partitions';
-  return wholePartitions(name, await askAnyServer(scope, call, { feature, isShortRead: true }));
+  return wholePartitions(name, await askAnyServer(scope, call, { isShortRead: true }));
 }
 
 /** As {@link openPartitioned}, but returns `undefined` if no partitioned log has this name. */
 export async function findPartitioned(scope: LogScope, name: string): Promise<OpenPartitions | undefined> {
   const call = (how: CallTimeout) => describePartitioned(scope, name, how);
-  const found = await askAnyServer(scope, call, { feature: 'find logs', isShortRead: true });
+  const found = await askAnyServer(scope, call, { isShortRead: true });
   return found && wholePartitions(name, found);
 }
 
@@ -79,7 +70,7 @@ export async function adoptPartitions(
   requirePartitioning(partitions, options);
   const request = { name: named(name), partitions, hash };
   const call = (how: CallTimeout) => scope.logs.adoptPartitions(request, how);
-  return (await askAnyServer(scope, call, { feature: 'adopt partitions' })).partitioned;
+  return (await askAnyServer(scope, call)).partitioned;
 }
 
 /** One attempt. Returns `undefined` if no partitioned log has this name. */
@@ -91,7 +82,7 @@ export async function describePartitioned(
   try {
     return await scope.logs.describePartitionedLog({ name }, how);
   } catch (error) {
-    if (isOfEarlierRelease(error) || (isMissingOrDenied(error) && !('partitions' in error.metadata))) return undefined;
+    if (isMissingOrDenied(error) && !('partitions' in error.metadata)) return undefined;
     throw error;
   }
 }

@@ -40,7 +40,7 @@ export class QuotasClient implements Quotas {
   }
 
   #call<T>(call: (how: CallTimeout) => Promise<T>): Promise<T> {
-    return askAnyServer(this.#scope, call, { feature: 'manage quotas' });
+    return askAnyServer(this.#scope, call);
   }
 }
 

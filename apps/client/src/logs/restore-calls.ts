@@ -17,7 +17,6 @@ export function restoreCalls(scope: LogScope): RestoreCalls {
         ({ timeoutMs }) =>
           call(request, { timeoutMs: timeoutMs + partitions * partitionMs, ...(signal && { signal }) }),
         {
-          feature: 'restore a log into a running cluster',
           // A leader that is cut off does not answer, and another one needs time too.
           isShortRead: true,
           signal,

@@ -1,5 +1,4 @@
 import { Buffer } from 'node:buffer';
-import { upgradeAdvice } from '@commitlog/api/client';
 import { hasErrorCode, TaskLimit, untilAborted } from '@commitlog/runtime';
 import { askAnyServer } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
@@ -147,12 +146,9 @@ export class StrayDeletions {
 
   async #deleteIn(partition: number, deletions: readonly Deletion[]): Promise<void> {
     const strays = await this.#search(this.#logs[partition]!, deletions).catch((error: CommitlogError) => {
-      // Deletions keep working during an upgrade, and for a client without these permissions.
-      if (!hasErrorCode(error, 'UNSUPPORTED', 'PERMISSION_DENIED')) throw error;
-      const remedy =
-        error.code === 'UNSUPPORTED'
-          ? upgradeAdvice
-          : 'give this client the permissions produce and consume for all partitions';
+      // Deletions keep working for a client without these permissions.
+      if (!hasErrorCode(error, 'PERMISSION_DENIED')) throw error;
+      const remedy = 'give this client the permissions produce and consume for all partitions';
       this.#warn(deletions, error.code, `${remedy}, and delete the key again`);
       return [];
     });
@@ -189,10 +185,7 @@ export class StrayDeletions {
       const { found, deleted, nextOffset } = await askAnyServer(
         client,
         (how) => client.logs.findStrayKeys(request, how),
-        {
-          feature: 'search partitions',
-          isShortRead: true,
-        },
+        { isShortRead: true },
       );
       for (const at of found) strays.add(at);
       for (const at of deleted) strays.delete(at);

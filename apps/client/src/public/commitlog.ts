@@ -58,10 +58,10 @@ export interface Commitlog<T = Uint8Array> {
   /** @internal Set if `connect` has found partitions behind the name of its log. */
   readonly foundPartitions?: PartitionedLog<T>;
 
-  /** @internal Asks for the id of the cluster. The first releases do not send one. */
+  /** @internal Asks for the id of the cluster. */
   clusterId(): Promise<string | undefined>;
 
-  /** @internal Asks for a server's clock, in ms since 1970. Earlier releases do not send it. */
+  /** @internal Asks for a server's clock, in ms since 1970. */
   clusterTimeMs(): Promise<number | undefined>;
 
   /**

@@ -78,12 +78,12 @@ export interface GroupLogDescription {
   readonly lagMs?: number;
   /**
    * `lag` without the finished records after the cursor. It is an estimate while members that share
-   * the log have not read to its end. Absent without `lag`, and from servers of earlier releases.
+   * the log have not read to its end. Absent without `lag`.
    */
   readonly unfinished?: number;
   /** Number of records that retention removed before the group has processed them. */
   readonly skipped: number;
-  /** Rises with each reset of the cursor. Absent from servers of earlier releases. */
+  /** Rises with each reset of the cursor. */
   readonly resetEpoch?: number;
   /** The log with the results, if the last member that got this log runs `transform`. */
   readonly outputLog?: string;
@@ -143,7 +143,7 @@ export interface GroupSubscription {
 /** A group with its members and logs. */
 export interface GroupDetails extends GroupSummary {
   readonly members: readonly GroupMemberDescription[];
-  /** Absent if there are none, and from servers of earlier releases. */
+  /** Absent if there are none. */
   readonly subscriptions?: readonly GroupSubscription[];
   /** The logs with a cursor, and those that wait for their first member, ordered by name. */
   readonly logs: readonly GroupLogDescription[];
@@ -187,7 +187,7 @@ export interface ReplayStep {
   readonly waiting: number;
   /** Number of letters, of any group, that were trimmed before their replay. */
   readonly skipped: number;
-  /** Whether they were appended to the log: on request, or for members of an earlier release. */
+  /** Whether they were appended to the log: on request, or for members that take no replays. */
   readonly toSource: boolean;
   /** Whether the log has no further step. */
   readonly isLast: boolean;
@@ -203,7 +203,7 @@ export interface MovedCursor {
   readonly newCursor: number;
   /**
    * Number of finished records that the group gets again. All records before `oldCursor` count as
-   * finished. Absent if there are none, and from servers of earlier releases.
+   * finished. Absent if there are none.
    */
   readonly repeated?: number;
 }
@@ -248,7 +248,7 @@ export interface WaitingJob extends JobPosition {
 export interface Groups {
   /** The groups that this client has any permission for, ordered by name. */
   list(options?: { readonly prefix?: string }): AsyncIterable<GroupSummary>;
-  /** @internal Whether `list` omits any group. False from servers of earlier releases. */
+  /** @internal Whether `list` omits any group. */
   hasHidden(): Promise<boolean>;
   /** @internal As `describe` without the lag, but with the progress of the members. */
   describeForBackup(name: string): Promise<GroupDetails>;
@@ -276,7 +276,7 @@ export interface Groups {
    * running. Needs the permissions of {@link reset}.
    *
    * @throws CommitlogError `INVALID_ARGUMENT` if the job does not wait; `UNSUPPORTED` for a group
-   * of Kafka clients, and if a server or the job's worker runs an earlier release
+   * of Kafka clients
    */
   retry(name: string, job: JobPosition): Promise<void>;
   /** As {@link retry}, but the job becomes a dead letter without another attempt. */

@@ -162,8 +162,7 @@ export interface LogPartition {
 
 export interface LogChange extends LogSettings {
   /**
-   * Adds partitions to a partitioned log: a multiple of the present number, up to 1,024. A running
-   * `read` or table of an earlier SDK misses the new partitions, so upgrade those programs first.
+   * Adds partitions to a partitioned log: a multiple of the present number, up to 1,024.
    */
   readonly partitions?: number | undefined;
   /** Allows any higher number. Consumers can then get a key's new records before earlier ones. */
@@ -235,7 +234,7 @@ export interface LogDescription {
   readonly forks?: { readonly names: readonly string[]; readonly hasMore: boolean };
   /**
    * Size of one replica on its disk, without the archive. Only from `list` with `sizes`. Absent if
-   * no node with the log answers, or the servers run an earlier release.
+   * no node with the log answers.
    */
   readonly bytes?: number;
   /** Only for a deleted log. */
@@ -318,7 +317,7 @@ export interface Logs {
   adopt(name: string, options: AdoptOptions): Promise<LogDescription>;
   /** The logs that this client may append to, read or manage, ordered by name. */
   list(options?: ListOptions): AsyncIterable<LogDescription>;
-  /** @internal Whether `list` omits any log. False from servers of earlier releases. */
+  /** @internal Whether `list` omits any log. */
   hasHidden(): Promise<boolean>;
   describe(name: string): Promise<LogDetails>;
   /**

@@ -127,13 +127,13 @@ export interface Reading<T> extends AsyncIterable<LogRecord<T>> {
 
   /**
    * Id of the log, for {@link ReadOptions.logId} of a later read. Known after the first response,
-   * except for `default` and from servers of earlier releases.
+   * except for `default`.
    */
   readonly logId?: string | undefined;
 
   /**
    * Stands for the records before {@link nextOffset}. A later read with `from: { offset, lineage }`
-   * fails if the log has lost any of them. Opaque, and absent from servers of earlier releases.
+   * fails if the log has lost any of them. Opaque.
    */
   readonly lineage?: string | undefined;
 
@@ -156,7 +156,7 @@ export interface Reading<T> extends AsyncIterable<LogRecord<T>> {
   /** @internal As `nextOffset`, but also before a read from a time has found a record. */
   readonly passedOffset?: number | undefined;
 
-  /** @internal The start of the log by the last response. 0 from servers of earlier releases. */
+  /** @internal The start of the log by the last response. */
   readonly trimmedOffset?: number | undefined;
   /** @internal Whether transactions have written to the log recently. */
   readonly hasTransactions?: boolean | undefined;

@@ -337,7 +337,6 @@ export class BatchStream {
     this.compaction = response.compaction && compactionViewOf(response.compaction);
     this.lineage = response.lineage;
     this.blockedBy = response.blockedBy && decodeBlocking(response.blockedBy);
-    // Servers of earlier releases report a trim only for a compacted log.
     this.hasTransactions ||= response.hasTransactions === true;
     this.trimmedOffset = Number(response.trimmedOffset ?? this.compaction?.firstOffset ?? 0);
     const { from } = this.#init;

@@ -106,7 +106,7 @@ function logOf(scope: LogScope, id: string | undefined, senderOf: () => Sender):
           limit: Number.POSITIVE_INFINITY,
           isLinearizable: !follow,
           confirmsEnd: false,
-          // A restored log may end with one, and older servers do not report that gap.
+          // A restored log may end with one.
           withStubs: true,
         },
         scope.readComponents,

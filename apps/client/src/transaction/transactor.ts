@@ -3,7 +3,6 @@ import { batchBytesMaxLargest, compressBatch } from '@commitlog/record';
 import { Backoff, sleep, TaskLimit } from '@commitlog/runtime';
 import { askAnyServer, type CallTimeout } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
-import { isOfEarlierRelease } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { toCommitlogError, tooLarge, tooLate } from '../failures.js';
 import { findPartitioned, type OpenPartitions } from '../logs/partitions-client.js';
@@ -46,7 +45,6 @@ const lateMs = 4000;
 const spareBytes = 60 * 1024;
 /** Maximum size of the fields of one log in a request, without its batch, its name and its id. */
 const fieldBytes = 24;
-const feature = 'run transactions';
 const transactors = new WeakMap<LogScope, Transactor>();
 
 /** The one that all handles of a client share. */
@@ -175,8 +173,7 @@ export class Transactor {
       if (!(error instanceof ApiError)) throw error;
       isForgotten = error.code === 'UNKNOWN_PRODUCER';
       // Other refusals prove nothing, because a proxy may have delivered the same call before.
-      const hadNoEffect = isForgotten || isOfEarlierRelease(error);
-      call.isInDoubt = error.metadata.aborted === undefined && (call.isInDoubt || !hadNoEffect);
+      call.isInDoubt = error.metadata.aborted === undefined && (call.isInDoubt || !isForgotten);
       // A full disk stays full until an operator acts.
       throw error.code === 'NO_SPACE' ? toCommitlogError(error, { retryable: true }) : error;
     };
@@ -210,7 +207,7 @@ export class Transactor {
 
   #ask<T>({ signal, endMs }: Call, call: (how: CallTimeout) => Promise<T>): Promise<T> {
     const deadlineMs = endMs - this.#scope.components.clock.monotonicMs();
-    return askAnyServer(this.#scope, call, { feature, signal, deadlineMs });
+    return askAnyServer(this.#scope, call, { signal, deadlineMs });
   }
 }
 

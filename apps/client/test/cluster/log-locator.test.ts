@@ -34,14 +34,9 @@ function given(answer: (log: string, server: string | undefined) => Location | P
       },
     },
     log: {
-      getServers: async ({ log, minLeaderTerm }: logV1.GetServersRequest, { metadata }: Settings) => {
-        if (minLeaderTerm !== undefined) {
-          const term = await new Promise((elect) => waiting.push({ server: metadata?.['commitlog-server'], elect }));
-          return { servers, term };
-        }
-        if (log === undefined) return { servers, term: 3n };
-        asked.push({ logs: [log], server: 'alone' });
-        return { servers: servers.slice(0, 1), term: 7n };
+      getServers: async (_: logV1.GetServersRequest, { metadata }: Settings) => {
+        const term = await new Promise((elect) => waiting.push({ server: metadata?.['commitlog-server'], elect }));
+        return { servers, term };
       },
     },
   } as unknown as LogLocatorComponents);
@@ -142,17 +137,6 @@ test('finds a log that has moved away from all servers that were known to store 
   const answer = locator.locate(wanted('orders', { servers: ['n1:1'] }));
   await clock.pass(100);
   expect([leaderOf(await answer), (await answer).term]).toEqual(['n3', 9]);
-});
-
-test('asks a server of an earlier release about each log, and for the servers of the cluster', async () => {
-  const { clock, asked, reported, locator } = given(() =>
-    Promise.reject(new ApiError('UNIMPLEMENTED', 'not served here')),
-  );
-  const answers = Promise.all(['one', 'two'].map((name) => locator.locate(wanted(name))));
-  await clock.pass(100);
-  expect((await answers).map(({ term }) => term)).toEqual([7, 7]);
-  expect(asked.slice(1).map(({ logs }) => logs)).toEqual([['one'], ['two']]);
-  expect([...reported]).toEqual(['n1:1', 'n2:1', 'n3:1']);
 });
 
 test('gives a server time to place many new logs, before it asks another one', async () => {

@@ -46,7 +46,7 @@ test.each([
       components: { clock, random },
       connections: { requireFittingTls() {}, requestStarts: new CallStarts(clock, 2) },
     };
-    const calls = Array.from({ length: 100 }, () => askAnyServer(scope as never, call, { feature: 'answer' }));
+    const calls = Array.from({ length: 100 }, () => askAnyServer(scope as never, call));
     const [outcomes] = await Promise.all([Promise.allSettled(calls), clock.pass(6000)]);
     expect([openMax, outcomes.filter(({ status }) => status === 'fulfilled').length]).toEqual([2, answered]);
   },
@@ -62,11 +62,11 @@ test.each([
     components: { clock, random },
     connections: { requireFittingTls() {}, requestStarts: new CallStarts(clock, 2) },
   } as never;
-  const earlier = Array.from({ length: 100 }, () => askAnyServer(scope, () => sleep(100, clock), { feature: 'wait' }));
+  const earlier = Array.from({ length: 100 }, () => askAnyServer(scope, () => sleep(100, clock)));
   const ended = new AbortController();
   if (deadlineMs === undefined) clock.after(500, () => ended.abort());
   const events: string[] = [];
-  const options = { feature: 'write', signal: ended.signal, ...(deadlineMs && { deadlineMs }) };
+  const options = { signal: ended.signal, ...(deadlineMs && { deadlineMs }) };
   askAnyServer(scope, async () => events.push('sent'), options).catch((error) => events.push(error.code));
   await clock.pass(600);
   expect(events).toEqual([code]);

@@ -66,13 +66,13 @@ test('a consumer opens its stream before it works on a log, which may block the 
   expect(events).toEqual(['stream', 'assigned']);
 });
 
-test('a consumer joins although the stream reaches a server of an earlier release', async () => {
+test('a consumer joins although the stream reaches a server that does not coordinate', async () => {
   const client = await clientOf({
     sync: ({ members }) => ({
       members: members.map(() => ({ error: undefined, logs: [], leaseMs: 3000, syncEveryMs: 100 })),
       coordinator: 'n1',
     }),
-    syncStream: () => Promise.reject(new ApiError('UNIMPLEMENTED', 'not served here')),
+    syncStream: () => Promise.reject(new ApiError('NOT_LEADER', 'another node coordinates')),
   });
   for (let count = 0; count < 2; count += 1) {
     const errors: unknown[] = [];

@@ -7,7 +7,7 @@ import { FakeServer, newServer, serveOnly } from '../fake-server.js';
 /** No server listens there. */
 const servers = `127.0.0.1:${(await freePorts(1))[0]}`;
 
-test('an older server gets a clear error', async () => {
+test('says what to do if the servers lack a method', async () => {
   const server = await FakeServer.start(() => Promise.resolve());
   const log = await connect({ servers: server.address, insecure: true, lazy: true });
   await expect(log.logs.create('orders')).rejects.toMatchObject({
@@ -59,14 +59,6 @@ async function connectTo(...how: Parameters<typeof serve>) {
   onTestFinished(() => log.close());
   return log;
 }
-
-test('fails if an older server ignores the archive', async () => {
-  const { logs } = await connectTo(() => ({ log: logsV1.LogDescription.fromPartial({}) }));
-  for (const call of ['create', 'change'] as const) {
-    await expect(logs[call]('orders', { archive: { after: '2d' } })).rejects.toMatchObject({ code: 'UNSUPPORTED' });
-    await logs[call]('orders', { archive: false });
-  }
-});
 
 test('asks again while the servers have no leader', async () => {
   let asked = 0;

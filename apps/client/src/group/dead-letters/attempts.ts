@@ -168,15 +168,13 @@ export class Attempts {
           () => worker.isEnding,
         );
         if (worker.isEnding) return;
-        if (found.repeated?.isPartial)
-          events.warn(staysPending(log, 'OVERLOADED', 'there are too many for a server of an earlier release'));
         letters.found(found, from);
       } catch (cause) {
         if (worker.isEnding) return;
         const { code, message: reason } = cause as CommitlogError;
         // A letter that stays pending loses nothing, so the log does not wait long for those.
         if (letters.knowsSkipped && (isFinal(cause as CommitlogError) || attempts >= repeatedAttemptsMax)) {
-          if (code !== 'UNSUPPORTED') events.warn(staysPending(log, code, reason));
+          events.warn(staysPending(log, code, reason));
           letters.found({ records: [] }, from);
           continue;
         }

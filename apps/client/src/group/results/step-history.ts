@@ -104,7 +104,7 @@ export class StepHistory {
   }
 
   /**
-   * An earlier SDK names no count, also after a growth. The checksum of its interrupted step tells
+   * Results stored by an SDK before 0.5.0 name no count. The checksum of an interrupted step tells
    * the count, once all results are computed again. Call this before {@link compare}.
    *
    * @returns the results of this owner's earlier steps that were left out by a count too low

@@ -15,7 +15,7 @@ export interface Route extends Result {
 /** The keys that a partition gets at one count have their results before an input offset. */
 export interface Share {
   readonly partition: number;
-  /** Absent if the writer knew of no growth, or has an earlier SDK. */
+  /** Absent if the writer knew of no growth, and in results stored by an SDK before 0.5.0. */
   readonly count?: number | undefined;
   readonly nextOffset: number;
 }
