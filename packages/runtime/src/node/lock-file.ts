@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { type FileHandle, link, open, readdir, readFile, unlink } from 'node:fs/promises';
+import { type FileHandle, link, open, readdir, readFile, stat, unlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { hasErrorCode, type Lock, LockedError } from '../files.js';
 import { isLocked, tryLock, unlock } from './flock.js';
@@ -92,6 +92,7 @@ class LockFile implements Lock {
     const handle = await open(path, flags, 0o600);
     try {
       if (hasFlock && !tryLock(handle)) throw new LockedError(directory, tookItJustNow);
+      if (flags === 'wx') await giveToOwnerOf(directory, handle);
       await handle.writeFile(claim);
       await handle.truncate(Buffer.byteLength(claim));
       // Older releases refuse a file that a power failure has left unreadable.
@@ -119,13 +120,24 @@ class LockFile implements Lock {
   }
 }
 
+/**
+ * The file is private. If root kept it, the directory's owner could not see its flock, and releases
+ * up to 0.5.0 would not start.
+ */
+async function giveToOwnerOf(directory: string, file: FileHandle): Promise<void> {
+  if (process.geteuid?.() !== 0) return;
+  const { uid, gid } = await stat(directory);
+  // Some file systems have no owners, and a container's root may lack the capability.
+  await file.chown(uid, gid).catch(() => {});
+}
+
 /** @param probe the name of a file that this process has just created in the directory */
 async function refuseIfHeld(directory: string, generation: number, probe?: string): Promise<'free' | 'copied'> {
   if (generation === 0) return 'free';
   const path = lockPath(directory, generation);
   await using file = await open(path, 'r').catch((error: unknown): undefined => {
     if (hasErrorCode(error, 'ENOENT')) throw new LockedError(directory, tookItJustNow);
-    // A command that root has run must not leave the directory locked for its owner.
+    // Several users may share a directory. The kernel's lock on it has shown that none is at work.
     if (!hasErrorCode(error, 'EACCES')) throw error;
   });
   if (file === undefined) return 'free';

@@ -1,10 +1,10 @@
 /**
  * A process that locks a directory. It prints `ready` and reads commands: `take` locks and prints
  * `taken` or the error; `check` prints `free` or the error; `release` releases; `starve` opens
- * files until two descriptors are left (`starve wholly`: none); `feed` closes them. It ends with
- * its standard input.
+ * files until two descriptors are left (`starve wholly`: none); `feed` closes them; `drop root`
+ * continues as the directory's owner. It ends with its standard input.
  */
-import { closeSync, openSync } from 'node:fs';
+import { closeSync, openSync, statSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import type { Lock } from '../../src/index.js';
 import { nodeFiles } from '../../src/node/index.js';
@@ -33,6 +33,9 @@ for await (const command of createInterface({ input: process.stdin })) {
     } else if (command === 'release') {
       await lock?.release();
       console.log('released');
+    } else if (command === 'drop root') {
+      process.setuid!(statSync(directory).uid);
+      console.log('dropped');
     } else if (command === 'feed') {
       for (const descriptor of hoarded.splice(0)) closeSync(descriptor);
       console.log('fed');

@@ -21,7 +21,7 @@ afterEach(async () => {
   await rm(directory, { recursive: true });
 });
 
-type Command = 'take' | 'check' | 'release' | 'starve' | 'starve wholly' | 'feed';
+type Command = 'take' | 'check' | 'release' | 'starve' | 'starve wholly' | 'feed' | 'drop root';
 
 interface Owner {
   readonly child: ChildProcess;
@@ -250,6 +250,28 @@ describe('an owner in another process', () => {
       process.kill(-parent.pid!, 'SIGKILL');
       await once(parent, 'exit');
     }
+  });
+});
+
+describe.runIf(process.getuid?.() === 0)('root in the directory of another user', () => {
+  const user = 12_345;
+
+  test('keeps that user out of a directory inside of its locked one', async () => {
+    const dir = join(directory, 'orders');
+    await fs.mkdir(dir);
+    for (const path of [directory, dir]) await fs.chown(path, user, user);
+    const owner = await startOwner({ dir });
+    expect(await owner.tell('drop root')).toBe('dropped');
+    const locks = [await nodeFiles.lock(directory), await nodeFiles.lock(dir)];
+    for (const command of ['check', 'take'] as const) expect(await owner.tell(command)).toContain('LockedError');
+    for (const lock of locks) await lock.release();
+    expect(await owner.tell('take')).toBe('taken');
+  });
+
+  test('leaves a file that release 0.5.0 can read as that user', async () => {
+    await fs.chown(directory, user, user);
+    await (await nodeFiles.lock(directory)).release();
+    expect(await fs.stat(await lockFile())).toMatchObject({ uid: user, gid: user, mode: 0o100600 });
   });
 });
 
