@@ -1,4 +1,5 @@
 import type { FileHandle } from 'node:fs/promises';
+import { setTimeout } from 'node:timers/promises';
 import { getSystemErrorMessage, getSystemErrorName } from 'node:util';
 import { runInThisContext } from 'node:vm';
 
@@ -11,6 +12,10 @@ import { runInThisContext } from 'node:vm';
 /** From `sys/file.h`. They are the same on Linux and macOS. */
 const operations = { shared: 1, exclusive: 2, nonBlocking: 4, unlock: 8 } as const;
 
+/** Together, how long a shared lock may last before it counts as an owner. */
+const attemptsMax = 500;
+const retryMs = 10;
+
 /** Returns 0, or `errno`. */
 type Flock = (descriptor: number, operation: number) => number;
 
@@ -18,8 +23,14 @@ type Flock = (descriptor: number, operation: number) => number;
 let flock: Flock | undefined;
 
 /** Locks a file or a directory. Returns false if another owner has locked it. */
-export function tryLock(file: FileHandle): boolean {
-  return call(file, operations.exclusive);
+export async function tryLock(file: FileHandle): Promise<boolean> {
+  for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+    if (call(file, operations.exclusive)) return true;
+    if (isLocked(file)) return false;
+    // Another process is inside of `isLocked`, which holds a shared lock for a moment.
+    await setTimeout(retryMs);
+  }
+  return false;
 }
 
 /** Whether an owner has locked a file or a directory. Needs no permission to write. */

@@ -21,7 +21,7 @@ const flockOnDirectory: KernelLock = {
   async take(directory) {
     const handle = await openDirectory(directory);
     try {
-      if (!tryLock(handle)) return undefined;
+      if (!(await tryLock(handle))) return undefined;
       held.add(handle);
     } finally {
       if (!held.has(handle)) await handle.close();

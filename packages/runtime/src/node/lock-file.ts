@@ -91,7 +91,7 @@ class LockFile implements Lock {
     const claim = `${JSON.stringify(await claimOfThisProcess(directory))}\n`;
     const handle = await open(path, flags, 0o600);
     try {
-      if (hasFlock && !tryLock(handle)) throw new LockedError(directory, tookItJustNow);
+      if (hasFlock && !(await tryLock(handle))) throw new LockedError(directory, tookItJustNow);
       if (flags === 'wx') await giveToOwnerOf(directory, handle);
       await handle.writeFile(claim);
       await handle.truncate(Buffer.byteLength(claim));

@@ -2,7 +2,8 @@
  * A process that locks a directory. It prints `ready` and reads commands: `take` locks and prints
  * `taken` or the error; `check` prints `free` or the error; `release` releases; `starve` opens
  * files until two descriptors are left (`starve wholly`: none); `feed` closes them; `drop root`
- * continues as the directory's owner. It ends with its standard input.
+ * continues as the directory's owner; `keep checking` checks until it is killed. It ends with its
+ * standard input.
  */
 import { closeSync, openSync, statSync } from 'node:fs';
 import { createInterface } from 'node:readline';
@@ -30,6 +31,10 @@ for await (const command of createInterface({ input: process.stdin })) {
     } else if (command === 'check') {
       await nodeFiles.requireUnlocked!(directory);
       console.log('free');
+    } else if (command === 'keep checking') {
+      console.log('checking');
+      // Only the effect on other processes matters.
+      for (;;) await nodeFiles.requireUnlocked!(directory).catch(() => {});
     } else if (command === 'release') {
       await lock?.release();
       console.log('released');

@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, onTestFinished, type TestContext, test, vi } from 'vitest';
 import { type Lock, LockedError } from '../../src/index.js';
 import { nodeFiles } from '../../src/node/index.js';
+import { kernelLock } from '../../src/node/kernel-lock.js';
 import { requireUnlocked } from '../../src/node/lock.js';
 
 let directory: string;
@@ -21,7 +22,7 @@ afterEach(async () => {
   await rm(directory, { recursive: true });
 });
 
-type Command = 'take' | 'check' | 'release' | 'starve' | 'starve wholly' | 'feed' | 'drop root';
+type Command = 'take' | 'check' | 'keep checking' | 'release' | 'starve' | 'starve wholly' | 'feed' | 'drop root';
 
 interface Owner {
   readonly child: ChildProcess;
@@ -186,6 +187,18 @@ describe('an owner in another process', () => {
     await expect(requireUnlocked(directory)).rejects.toThrow(LockedError);
     expect(await other.tell('take')).toContain('LockedError');
     await lock.release();
+  });
+
+  test('is not mistaken for one that only checks the lock', async () => {
+    const other = await startOwner();
+    expect(await other.tell('keep checking')).toBe('checking');
+    let refusals = 0;
+    for (let attempt = 0; attempt < 2000; attempt += 1) {
+      const lock = await kernelLock().take(directory);
+      if (lock === undefined) refusals += 1;
+      await lock?.release();
+    }
+    expect(refusals).toBe(0);
   });
 
   test('prints no warning, and needs no addon', async () => {
