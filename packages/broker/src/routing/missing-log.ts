@@ -56,7 +56,7 @@ export async function missingLog(
     .map(({ other }) => other)
     .filter((other) => mayUse(other, anyAction))
     .slice(0, namedMax);
-  if (similar.includes(name)) return notFound(`there was no log "${name}" when the call began: try again`);
+  if (similar.includes(name)) return createdMeanwhile(name);
   if (catalog !== undefined && mayUse(name, anyAction) && (await canBeUndeleted(name, catalog))) {
     // A new log would lack its records and settings, and take its name.
     return notFound(`there is no log "${name}": ${undeletionText(name)}`);
@@ -89,6 +89,7 @@ export async function reservedName(name: string, catalog: NameCatalog): Promise<
     if (place.index >= parent.count) return undefined;
     hint = parent.restore === undefined ? undeletionText(parent.name) : restoreText;
   } else if (place.index < parent.count) {
+    if ((await catalog.find(name)) !== undefined) return createdMeanwhile(name);
     problem = 'deleted-partition';
     hint = (await canBeUndeleted(name, catalog))
       ? undeletionText(name)
@@ -97,6 +98,11 @@ export async function reservedName(name: string, catalog: NameCatalog): Promise<
   return new ApiError('LOG_NOT_FOUND', `there is no log "${name}": ${hint}`, {
     metadata: { log: name, partitioned: parent.name, ...(problem && { problem }) },
   });
+}
+
+function createdMeanwhile(name: string): ApiError {
+  const message = `there was no log "${name}" when the call began: try again`;
+  return new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
 }
 
 /**

@@ -13,6 +13,16 @@ test('does not suggest the missing name itself if that log was created meanwhile
   });
 });
 
+test('does not call a partition deleted if its log was created meanwhile', async () => {
+  const system = await TestSystem.open('created');
+  await system.result(system.catalog.partitioned.open('orders', { count: 2 }));
+
+  const error = await system.result(missingLog('orders/1', { mayUse: () => true, timesForwarded: 0 }, system.catalog));
+  expect(error.message).toBe('there was no log "orders/1" when the call began: try again');
+  // Kafka's clients do not retry after this problem.
+  expect(error.metadata.problem).toBeUndefined();
+});
+
 test('does not tell a caller without permission that the log exists now', async () => {
   const system = await TestSystem.open('hidden');
   await system.result(system.catalog.create('orders', { replicas: 1 }));
