@@ -1,8 +1,9 @@
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, expect, it, vi } from 'vitest';
 import { timeOf } from '../src/time.js';
 
 const zone = process.env.TZ;
 afterEach(() => {
+  vi.unstubAllGlobals();
   if (zone === undefined) delete process.env.TZ;
   else process.env.TZ = zone;
 });
@@ -28,3 +29,8 @@ it.each(['2026-02-30', '2026-13-01', '2026-00-10', '2026-12-19 24:01', '2026-12-
   'refuses "%s"',
   (text) => expect(timeOf(text)).toBeUndefined(),
 );
+
+it('does not blame the text if Node.js lacks Temporal', () => {
+  vi.stubGlobal('Temporal', undefined);
+  expect(() => timeOf('2026-12-19')).toThrow(TypeError);
+});
