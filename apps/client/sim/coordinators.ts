@@ -157,7 +157,6 @@ export class Coordinators {
     const letters = new DeadLetters({
       ...new LetterBroker(process, this.#with).components,
       ...{ coordinator, store: view, principal, clock: process.clock, random: world.random },
-      hasGroupReplays: () => true,
     });
     return { name, process, view, coordinator, letters };
   }

@@ -88,7 +88,6 @@ export class NodeGroups {
     });
     this.deadLetters = new DeadLetters({
       ...{ coordinator: this.coordinator, store, catalog: logs.catalog, broker, principal, clock, random },
-      hasGroupReplays: () => features.has('groupReplays'),
       hasSingleLetters: () => features.has('singleLetters'),
     });
     this.jobs = new JobAdministration({ ...this.coordinator.parts, broker, principal, clock, hasShares });

@@ -15,7 +15,7 @@ import { type Clock, type Logger, Pace } from '@commitlog/runtime';
 import type { KafkaBroker } from './brokers.js';
 import type { KafkaClient } from './client.js';
 import { kafkaErrorOf } from './errors.js';
-import { EarlierCoordinator, senderTo } from './group-forwarding.js';
+import { senderTo } from './group-forwarding.js';
 import type { KafkaNode } from './kafka-node.js';
 import { requireTransactionalId, requireTransactions } from './transaction-access.js';
 
@@ -180,8 +180,7 @@ export class GroupCalls {
   /** @throws the error itself if it is a defect */
   errorOf(error: unknown, names: RequestNames = {}): KafkaError {
     const converted = groupErrorOf(error);
-    const isLasting =
-      error instanceof EarlierCoordinator || (error instanceof TransactionError && error.code === 'no-room');
+    const isLasting = error instanceof TransactionError && error.code === 'no-room';
     if (loggedCodes.has(converted.code) || isLasting) this.#warn(converted, names);
     return converted;
   }

@@ -69,9 +69,3 @@ it('lets the client retry after any failure of the call', async () => {
   const { outcome } = sent(() => failing(new ApiError('RESOURCE_EXHAUSTED', 'too many calls')));
   expect(await outcome).toMatchObject({ code: 'NOT_COORDINATOR' });
 });
-
-it('says what to do about a coordinator of an earlier release', async () => {
-  const { outcome } = sent(() => failing(new ApiError('UNIMPLEMENTED', 'no such method')));
-  const message = expect.stringMatching(/"n1".*upgrade that node/);
-  expect(await outcome).toMatchObject({ code: 'COORDINATOR_NOT_AVAILABLE', message });
-});

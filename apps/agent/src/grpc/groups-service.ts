@@ -1,5 +1,4 @@
 import {
-  ApiError,
   type CallContext,
   type CallSettings,
   groupsV1,
@@ -44,11 +43,6 @@ export interface GroupsServiceComponents {
   readonly addressOf: AddressOf;
 }
 
-interface Leader {
-  readonly client: UnaryClient;
-  readonly settings: CallSettings;
-}
-
 const retryAfterMs = 100;
 
 /**
@@ -67,15 +61,10 @@ export function groupsService(components: GroupsServiceComponents): Handlers<Def
     return leader === null ? undefined : nodeOf(leader);
   }
 
-  /**
-   * Handles a method with `here` on the leader. Other nodes pass the call on for their client.
-   *
-   * @param there replaces the call to the leader, if one of an earlier release needs help
-   */
+  /** Handles a method with `here` on the leader. Other nodes pass the call on for their client. */
   function atLeader<Method extends Unary>(
     method: Method,
     here: (request: RequestOf<Method>, context: CallContext) => Promise<ResponseOf<Method>>,
-    there?: (request: RequestOf<Method>, context: CallContext, leader: Leader) => Promise<ResponseOf<Method>>,
   ): (request: RequestOf<Method>, context: CallContext) => Promise<ResponseOf<Method>> {
     const rethrow = (error: unknown) => Promise.reject(withAddress(error, addressOf));
     return async (request, context) => {
@@ -86,7 +75,7 @@ export function groupsService(components: GroupsServiceComponents): Handlers<Def
       if (node === undefined || context.timesForwarded > 0) throw notLeader(undefined, retryAfterMs);
       const call = { node, service: groupsV1.GroupsDefinition, onBehalfOf: context };
       return await askNode(call, forwarding, (client: UnaryClient, settings) =>
-        there === undefined ? client[method](request, settings) : there(request, context, { client, settings }),
+        client[method](request, settings),
       ).catch(rethrow);
     };
   }
@@ -141,35 +130,11 @@ export function groupsService(components: GroupsServiceComponents): Handlers<Def
       return response;
     },
 
-    replayDeadLetters: atLeader(
-      'replayDeadLetters',
-      (request, context) => deadLetters.replay(request, context),
-      async (request, context, { client, settings }) => {
-        try {
-          return await client.replayDeadLetters(request, settings);
-        } catch (error) {
-          if (!(error instanceof ApiError && error.code === 'UNIMPLEMENTED')) throw error;
-        }
-        const replayed = deadLetters.replay(request, context, {
-          sync: (members) => client.sync(members, settings),
-          describeGroup: (page) => client.describeGroup(page, settings),
-        });
-        return await told(replayed);
-      },
-    ),
+    replayDeadLetters: atLeader('replayDeadLetters', (request, context) => deadLetters.replay(request, context)),
 
     listGroups: atLeader('listGroups', (request, { principal }) => coordinator.administration.list(request, principal)),
 
-    describeGroup: atLeader(
-      'describeGroup',
-      (request, context) => deadLetters.describe(request, context),
-      async (request, context, { client, settings }) => {
-        const described = await client.describeGroup(request, settings);
-        // A coordinator of an earlier release says nothing about dead letters.
-        if (described.logs.every(({ takesReplays }) => takesReplays !== undefined)) return described;
-        return await told(deadLetters.addTo(described, request, context));
-      },
-    ),
+    describeGroup: atLeader('describeGroup', (request, context) => deadLetters.describe(request, context)),
 
     resetGroup: atLeader('resetGroup', (request, { principal, signal }) =>
       coordinator.administration.reset(request, principal, signal),

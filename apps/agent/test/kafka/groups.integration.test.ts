@@ -1,4 +1,4 @@
-import { ApiChannel, ApiError, ChannelCredentials, groupsV1 } from '@commitlog/api';
+import { ApiChannel, ChannelCredentials, groupsV1 } from '@commitlog/api';
 import { errorCodes } from '@commitlog/kafka';
 import { Brokers } from '@commitlog/kafka-broker';
 import {
@@ -191,11 +191,11 @@ function handlersOn(agent: Agent, grants: string[], side: 'inside' | 'outside' =
   };
   const brokers = new Brokers(side, { gossip: { member: withOutside, members: () => node.gossip.members() } });
   const client = { caller, topics, session, brokers, host: '127.0.0.1' };
-  const logger = { debug() {}, info() {}, warn: vi.fn<(fields: object, message: string) => void>(), error() {} };
+  const logger = { debug() {}, info() {}, warn() {}, error() {} };
   const components = { node, logger, clock: nodeClock, random: nodeRandom };
   const tables = [groupMemberHandlers, groupOffsetHandlers, groupAdministrationHandlers];
   const handlers = Object.assign({}, ...tables.map((tableOf) => tableOf(client, components)));
-  return { warn: logger.warn, ask: (name: string, request: object) => handlers[name](request, { version: 7 }) };
+  return { ask: (name: string, request: object) => handlers[name](request, { version: 7 }) };
 }
 
 // The coordinator has no listener outside, so another node passes those requests on.
@@ -240,16 +240,6 @@ it('sends a client to the coordinator if that has a listener for it', async () =
   expect(`${found.host}:${found.port}`).toBe(agents().find(({ node }) => node.system.isLeader)!.kafkaAddress);
   expect(await ask('ListGroups', { statesFilter: [], typesFilter: [] })).toEqual({ groups: [] });
   expect(await ask('Heartbeat', { groupId: 'billing' })).toMatchObject({ errorCode: errorCodes.NOT_COORDINATOR });
-});
-
-it('tells the client and the log if a coordinator of an earlier release has no listener for it', async () => {
-  const { node } = agents().find((agent) => agent.node.system.isLeader)!;
-  const unknown = new ApiError('UNIMPLEMENTED', 'no such method');
-  using _ = vi.spyOn(node.coordinatorService, 'callKafkaGroups').mockRejectedValue(unknown);
-  const { ask, warn } = handlersOn(agents().find((agent) => agent.node !== node)!, ['join billing'], 'outside');
-  const errorCode = errorCodes.COORDINATOR_NOT_AVAILABLE;
-  expect(await ask('Heartbeat', { groupId: 'billing', memberId: 'a', generationId: 1 })).toMatchObject({ errorCode });
-  expect(warn).toHaveBeenCalledWith(expect.anything(), expect.stringContaining('upgrade that node'));
 });
 
 it('continues at its commits when the coordinator stops', async () => {

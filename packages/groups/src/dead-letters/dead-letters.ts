@@ -30,15 +30,13 @@ import {
   parseGroupKey,
 } from '../state/group-records.js';
 import { isWithin, type LetterRange, supersededIn } from '../state/superseded-letters.js';
-import { type CoordinatorCalls, EarlierCoordinator } from './earlier-coordinator.js';
 import { type CountedLog, LetterCounts } from './letter-counts.js';
 import { readLetters } from './letter-pages.js';
 import { LetterWriter } from './letter-writer.js';
 import { findRepeated } from './repeated-letters.js';
 import { Replay, type ReplayComponents } from './replay.js';
 
-export interface DeadLettersComponents
-  extends Pick<ReplayComponents, 'store' | 'clock' | 'random' | 'hasGroupReplays'> {
+export interface DeadLettersComponents extends Pick<ReplayComponents, 'store' | 'clock' | 'random'> {
   readonly coordinator: GroupCoordinator;
   readonly catalog: Pick<Catalog, 'find' | 'findDeadLetters' | 'openDeadLetters'>;
   readonly broker: Pick<Broker, 'session'>;
@@ -87,7 +85,7 @@ export class DeadLetters {
     request: groupsV1.AppendDeadLettersRequest,
     caller: Caller,
   ): Promise<groupsV1.AppendDeadLettersResponse> {
-    const { catalog, hasSingleLetters } = this.#with;
+    const { hasSingleLetters } = this.#with;
     const batch = bufferOf(request.batch);
     if (request.offset !== undefined && hasSingleLetters?.() !== false) {
       const offset = requireOffset(request.offset);
@@ -99,10 +97,7 @@ export class DeadLetters {
     const { id: logId, name: log } = await this.#openLog(request, caller);
     requireOwnLetters(request.group, batch);
     const { baseOffset } = await this.#inSession(caller, (session) => session.append({ log, logId }, batch));
-    // A node of an earlier release that the append was passed on to checks only the name.
-    if ((await catalog.find(log, { isCurrent: true }))?.log.id === logId)
-      return { log, baseOffset: BigInt(baseOffset) };
-    throw new ApiError('UNAVAILABLE', `the dead-letter log "${log}" was deleted during the append: try again`);
+    return { log, baseOffset: BigInt(baseOffset) };
   }
 
   /** Names the letters of records that an owner must skip, and of those that it repeats. */
@@ -146,34 +141,16 @@ export class DeadLetters {
     };
   }
 
-  /** @param calls only if another node coordinates the groups, and cannot replay */
-  replay(
-    request: groupsV1.ReplayDeadLettersRequest,
-    caller: Caller,
-    calls?: CoordinatorCalls,
-  ): Promise<groupsV1.ReplayDeadLettersResponse> {
-    const earlier = calls && new EarlierCoordinator(calls);
-    const components = { ...this.#with, ...this.#with.coordinator.parts, counts: this.#counts, earlier };
+  replay(request: groupsV1.ReplayDeadLettersRequest, caller: Caller): Promise<groupsV1.ReplayDeadLettersResponse> {
+    const components = { ...this.#with, ...this.#with.coordinator.parts, counts: this.#counts };
     return this.#inSession(caller, (session) => new Replay(caller, { ...components, session }).run(request));
   }
 
   /** Describes a group together with its dead letters. */
   async describe(request: groupsV1.DescribeGroupRequest, caller: Caller): Promise<groupsV1.DescribeGroupResponse> {
-    const described = await this.#with.coordinator.administration.describe(
-      request,
-      caller.principal,
-      caller.deadlineMs,
-    );
-    return await this.addTo(described, request, caller);
-  }
-
-  /** Adds the dead letters to the description of a group. This node need not be the coordinator. */
-  async addTo(
-    described: groupsV1.DescribeGroupResponse,
-    { group, omitsLag }: groupsV1.DescribeGroupRequest,
-    caller: Caller,
-  ): Promise<groupsV1.DescribeGroupResponse> {
+    const { group, omitsLag } = request;
     const { coordinator, store, clock } = this.#with;
+    const described = await coordinator.administration.describe(request, caller.principal, caller.deadlineMs);
     await coordinator.parts.index.loaded();
     const letters = described.logs.map(({ logId }) => coordinator.parts.index.deadLettersOf(logId));
     const wanted = await Promise.all(
@@ -183,15 +160,9 @@ export class DeadLetters {
     const logs = described.logs.map((log, at) => {
       const count = counts[at];
       const deadLetters = count === undefined ? count : BigInt(count);
-      return {
-        ...log,
-        replayEnds: log.replayEnds ?? [],
-        takesReplays: log.takesReplays === true,
-        deadLetterLog: letters[at]![0]?.name,
-        deadLetters,
-      };
+      return { ...log, deadLetterLog: letters[at]![0]?.name, deadLetters };
     });
-    return { ...described, subscriptions: described.subscriptions ?? [], logs };
+    return { ...described, logs };
   }
 
   /**

@@ -9,7 +9,6 @@ import type { LogIndex } from '../logs/log-index.js';
 import { invalid, requireGroupName } from '../requests.js';
 import { cursorGrowth } from '../state/key-limits.js';
 import { droppedUntilIn, type LetterRange, supersededIn } from '../state/superseded-letters.js';
-import type { EarlierCoordinator } from './earlier-coordinator.js';
 import type { LetterCounts } from './letter-counts.js';
 import { type GroupLetters, SourceReplay, type SourceReplayComponents } from './source-replay.js';
 
@@ -19,8 +18,6 @@ export interface ReplayComponents extends SourceReplayComponents {
   readonly index: LogIndex;
   readonly access: GroupAccess;
   readonly counts: LetterCounts;
-  /** Whether every node that may become the coordinator can replay to one group. */
-  readonly hasGroupReplays: () => boolean;
 }
 
 type Response = groupsV1.ReplayDeadLettersResponse;
@@ -77,12 +74,12 @@ export class Replay {
 
   /** @param knownEnd where the replay ends, if this call continues one to the source */
   async #replay(of: GroupLetters, wantsSource: boolean, knownEnd: number | undefined): Promise<Response> {
-    const { access, session, catalog, hasGroupReplays } = this.#with;
+    const { access, session, catalog } = this.#with;
     const { principal } = this.#caller;
     const { group, source, letters } = of;
     const progress = await this.#progressOf(of);
     if (progress === undefined) return nothing;
-    const isToSource = wantsSource || knownEnd !== undefined || !progress.takesReplays || !hasGroupReplays();
+    const isToSource = wantsSource || knownEnd !== undefined || !progress.takesReplays;
     const isReadable = [source, letters].some(({ name }) => access.has(principal, ['consume'], name));
     const isAdminEnough =
       !isToSource &&
@@ -140,7 +137,7 @@ export class Replay {
   }
 
   async #toSource(of: GroupLetters, end: number): Promise<Response> {
-    if (this.#with.earlier === undefined) await this.#setEnd(of, undefined);
+    await this.#setEnd(of, undefined);
     const { replayed, isDone } = await new SourceReplay(of, this.#with).run(end, this.#timeMs);
     return { ...nothing, replayed: BigInt(replayed), next: isDone ? '' : `${of.letters.id} ${end}` };
   }
@@ -150,11 +147,8 @@ export class Replay {
   }
 
   /** @returns `undefined` if the group does not read the source */
-  #progressOf(of: GroupLetters): Promise<Progress | undefined> {
-    const { earlier, rounds } = this.#with;
-    if (earlier !== undefined) return progressAt(earlier, of);
-    const { group: name, source, letters } = of;
-    return rounds.run({
+  #progressOf({ group: name, source, letters }: GroupLetters): Promise<Progress | undefined> {
+    return this.#with.rounds.run({
       ...{ groups: [name, replayGroupOf(name)], isCreating: false },
       change: (find, nowMs) => () => {
         const group = requireGroup(find, name);
@@ -205,32 +199,17 @@ export class Replay {
 
   /** Names only the groups that the caller may know of. */
   async #warningsOf({ group, source }: GroupLetters, isWanted: boolean): Promise<string[]> {
-    const { access, hasGroupReplays } = this.#with;
+    const { access } = this.#with;
     const cursors = await cursorsIn(new Set([source.id]), this.#with);
     const others = cursors.map((cursor) => cursor.group).filter((name) => name !== group);
     if (isWanted && others.length === 0) return [];
     const known = others.filter((name) => access.has(this.#caller.principal, ['join', 'admin'], name, 'group'));
     const names = known.slice(0, namedMax).map((name) => `"${name}"`);
     if (names.length < others.length) names.push(`${others.length - names.length} not named here`);
-    const older = hasGroupReplays() ? `members of "${group}"` : 'nodes of the cluster';
-    const reason = isWanted ? '' : `, because ${older} run an earlier release`;
+    const reason = isWanted ? '' : `, because members of "${group}" run an earlier release`;
     const effect = others.length === 0 ? '' : `. Other groups get them again, too: ${names.join(', ')}`;
     return [`the dead letters were appended to "${source.name}"${reason}${effect}`];
   }
-}
-
-async function progressAt(
-  earlier: EarlierCoordinator,
-  { group, source, letters }: GroupLetters,
-): Promise<Progress | undefined> {
-  if ((await earlier.cursorOf(group, source)) === undefined) return undefined;
-  const stored = await earlier.cursorOf(replayGroupOf(group), letters).catch((error: unknown) => {
-    // The first replay creates this group.
-    if (error instanceof ApiError && error.code === 'GROUP_NOT_FOUND') return undefined;
-    throw error;
-  });
-  const cursor = stored ?? 0;
-  return { cursor, givenEnd: cursor, takesReplays: false, wasToSource: true, superseded: [], droppedUntil: 0 };
 }
 
 /** Parses the id of a dead-letter log, and where its replay ends if that has begun. */

@@ -16,11 +16,10 @@ import {
 import { type Clock, type Random, sleep } from '@commitlog/runtime';
 import type { IndexedLog } from '../logs/log-index.js';
 import type { Rounds } from '../rounds/rounds.js';
-import type { JobNote } from '../state/group-records.js';
+import type { JobNote, StoredCursor } from '../state/group-records.js';
 import type { MemberReport } from '../state/member.js';
 import { decodedProgress } from '../state/progress.js';
 import { isWithin, type LetterRange } from '../state/superseded-letters.js';
-import type { Assignment, EarlierCoordinator } from './earlier-coordinator.js';
 import { type LetterPage, pageBytesMax, readLetters } from './letter-pages.js';
 
 /** The letters of a group in one dead-letter log. */
@@ -34,13 +33,14 @@ export interface GroupLetters {
 
 export interface SourceReplayComponents {
   readonly rounds: Pick<Rounds, 'run'>;
-  /** If present, it has the cursors in place of `rounds`. */
-  readonly earlier?: EarlierCoordinator | undefined;
   readonly session: Pick<Session, 'read' | 'openProducer' | 'append'>;
   readonly catalog: Pick<Catalog, 'find'>;
   readonly clock: Clock;
   readonly random: Random;
 }
+
+/** A log that a member has. */
+type Assignment = Pick<StoredCursor, 'cursor' | 'epoch' | 'resetEpoch' | 'skipped'>;
 
 const askAgainMs = 100;
 
@@ -130,9 +130,7 @@ export class SourceReplay {
     const held =
       epoch === undefined ? [] : [{ log, epoch, skipped, cursor: this.#cursor, isReleased: isLeaving, settledNotes }];
     const report = { ...this.#report, held, isLeaving };
-    const { earlier, rounds } = this.#with;
-    if (earlier !== undefined) return earlier.sync(this.#group, this.#init.letters, report);
-    return rounds.run({
+    return this.#with.rounds.run({
       ...{ groups: [this.#group], isCreating: !isLeaving },
       change: (find, nowMs) => {
         const group = find(this.#group);

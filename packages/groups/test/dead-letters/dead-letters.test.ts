@@ -37,7 +37,7 @@ async function open() {
   const principal = { kind: 'client', subject: 'root' } as const;
   const letters = new DeadLetters({
     ...{ coordinator, catalog, clock, random, store, principal },
-    ...{ broker: { session: () => session as unknown as Session }, hasGroupReplays: () => true },
+    broker: { session: () => session as unknown as Session },
   });
   const { signal } = new AbortController();
   const caller = { principal, signal, deadlineMs: Number.POSITIVE_INFINITY, timesForwarded: 0, mayUse: () => true };

@@ -4,11 +4,10 @@ import { encodeBatch, records, stampBatch } from '@commitlog/record';
 import { sleep } from '@commitlog/runtime';
 import { expect, it } from 'vitest';
 import { DeadLetters } from '../../src/dead-letters/dead-letters.js';
-import type { CoordinatorCalls } from '../../src/dead-letters/earlier-coordinator.js';
 import { TestGroups } from '../groups.js';
 
 /** A group with six dead letters. Each append to their source takes 1 s. */
-async function withLetters({ isEarlier = false } = {}) {
+async function withLetters() {
   const groups = await TestGroups.open(['orders/0']);
   const { system, coordinator } = groups;
   const { catalog, clock, random, store } = system;
@@ -42,22 +41,12 @@ async function withLetters({ isEarlier = false } = {}) {
     close() {},
   } as unknown as Session;
   const principal = { kind: 'client', subject: 'root' } as const;
-  const calls: CoordinatorCalls = {
-    sync: (request) => coordinator.sync(request, principal),
-    describeGroup: (request) => coordinator.administration.describe(request, principal),
-  };
-  const own = isEarlier ? groups.newCoordinator('b') : coordinator;
-  if (isEarlier) own.parts.rounds.run = () => Promise.reject(new Error('this node must not take over the groups'));
-  const letters = new DeadLetters({
-    ...{ coordinator: own, catalog, clock, random, store, principal },
-    ...{ broker: { session: () => session }, hasGroupReplays: () => !isEarlier },
-  });
+  const broker = { session: () => session };
+  const letters = new DeadLetters({ coordinator, catalog, clock, random, store, principal, broker });
   const { signal } = new AbortController();
   const caller = { principal, signal, deadlineMs: Number.POSITIVE_INFINITY, timesForwarded: 0, mayUse: () => true };
   const replay = (next = '', isToSource = true, log = 'orders/0') =>
-    system.result(
-      letters.replay({ group: 'billing', log, isToSource, after: next }, caller, isEarlier ? calls : undefined),
-    );
+    system.result(letters.replay({ group: 'billing', log, isToSource, after: next }, caller));
   const values = () => appended.flatMap((batch) => Array.from(records(batch), ({ value }) => `${value}`)).join('');
   return { system, catalog, bounds, after, replay, values };
 }
@@ -91,21 +80,6 @@ it.each([true, false])('repeats no letter whose append got no answer (to the sou
   await expect(replay()).rejects.toThrow('the leader has changed');
   expect(await replay('', isToSource)).toMatchObject({ replayed: 2n, isToSource });
   expect(values()).toBe(isToSource ? '012' : '0');
-});
-
-it('appends each letter once through a coordinator of an earlier release, also after a failure', async () => {
-  const { after, replay, values } = await withLetters({ isEarlier: true });
-  after.append = () => {
-    after.append = () => {};
-    throw new ApiError('CANCELLED', 'the client has left');
-  };
-  await expect(replay('', false)).rejects.toThrow('the client has left');
-  const first = await replay('', false);
-  const warnings = [expect.stringContaining('nodes of the cluster run an earlier release')];
-  expect(first).toMatchObject({ replayed: 4n, isToSource: true, warnings });
-  expect(await replay(first.next, false)).toMatchObject({ replayed: 1n, next: '' });
-  expect(await replay('', false)).toMatchObject({ replayed: 0n, skipped: 0n });
-  expect(values()).toBe('012345');
 });
 
 it('does not append to a log that has taken the name of the source', async () => {
