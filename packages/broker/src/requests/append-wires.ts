@@ -1,4 +1,4 @@
-import { logV1, manyLogsV1, type rpc } from '@commitlog/api';
+import { type logV1, manyLogsV1, type rpc } from '@commitlog/api';
 import { requestsV1 } from '@commitlog/api/peer';
 import type { ForwardedCall } from '@commitlog/cluster';
 import type { Marker, RequestResult } from '@commitlog/replicated-log';
@@ -45,20 +45,6 @@ export function batchWire({ channel, settings, release }: ForwardedCall): Append
       stream.write({ number: BigInt(number), action: { $case: 'append', value: requestOf(append) } }),
     async receive(onOutcome) {
       for await (const { number, result } of stream) onOutcome(Number(number), outcomeOf(result));
-    },
-  };
-}
-
-/** For nodes of earlier releases, which answer in the order of the requests. */
-export function orderedBatchWire({ channel, settings, release }: ForwardedCall): AppendWire<ForwardedBatch, Appended> {
-  const stream = channel.client(logV1.LogDefinition).append(settings);
-  return {
-    stream,
-    release,
-    write: (_number, append) => stream.write(requestOf(append)),
-    async receive(onOutcome) {
-      let number = 0;
-      for await (const { result } of stream) onOutcome(++number, outcomeOf(result));
     },
   };
 }

@@ -6,7 +6,7 @@ import type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerReque
 import type { Caller } from '../calls/call.js';
 import type { Permissions } from '../calls/permissions.js';
 import { needsUpgrade } from '../routing/errors.js';
-import { batchWire, orderedBatchWire } from './append-wires.js';
+import { batchWire } from './append-wires.js';
 import { Forwarder } from './forwarder.js';
 import {
   BatchAppend,
@@ -31,12 +31,9 @@ export class SessionAppends {
   constructor(caller: Caller, permissions: Permissions, components: SessionAppendsComponents) {
     this.#permissions = permissions;
     this.#with = components;
-    const { scheduler, router, forwarding, features } = components;
+    const { scheduler, router, forwarding } = components;
     this.#client = scheduler.client();
-    const forwarder = new Forwarder(router, (node) => {
-      const call = forwarding.open(node, caller);
-      return features.has('manyLogs') ? batchWire(call) : orderedBatchWire(call);
-    });
+    const forwarder = new Forwarder(router, (node) => batchWire(forwarding.open(node, caller)));
     this.#context = { caller, forwarder, early: new Map(), components };
   }
 

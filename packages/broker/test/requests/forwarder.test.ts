@@ -1,7 +1,7 @@
 import { ApiError, toStatus } from '@commitlog/api';
 import type { ForwardedCall } from '@commitlog/cluster';
 import { expect, it } from 'vitest';
-import { batchWire, orderedBatchWire } from '../../src/requests/append-wires.js';
+import { batchWire } from '../../src/requests/append-wires.js';
 import { Forwarder } from '../../src/requests/forwarder.js';
 import { caller } from '../test-broker.js';
 
@@ -13,7 +13,7 @@ function callWith(written: unknown[], responses: AsyncIterable<unknown>): Forwar
     unsentBytes: 0,
     [Symbol.asyncIterator]: () => responses[Symbol.asyncIterator](),
   };
-  const client = { append: () => stream, appendMany: () => stream };
+  const client = { appendMany: () => stream };
   return { channel: { client: () => client }, settings: {}, release() {} } as unknown as ForwardedCall;
 }
 
@@ -44,17 +44,17 @@ it('a log without a response does not hold up the others', async () => {
   expect(written.map(({ number }) => number)).toEqual([1n, 2n]);
 });
 
-it('a node of an earlier release answers in the order of the requests', async () => {
+it('an append has an unknown outcome if the stream ends without its response', async () => {
   const written: unknown[] = [];
   async function* responses() {
-    yield { result: refusedWith('first') };
-    yield { result: refusedWith('second') };
+    yield { number: 1n, result: refusedWith('first') };
+    yield { number: 2n, result: refusedWith('second') };
   }
-  const append = appendsOver(() => orderedBatchWire(callWith(written, responses())));
+  const append = appendsOver(() => batchWire(callWith(written, responses())));
   const logs = ['one', 'two', 'unanswered'];
   const sent = logs.map((log) => append(log));
   expect(await Promise.all(sent.map(messageOf))).toEqual(['first', 'second', expect.stringContaining('ended')]);
-  expect(written).toEqual(logs.map((log) => ({ log, logId: 'id', batch })));
+  expect(written).toMatchObject(logs.map((log) => ({ action: { value: { log, logId: 'id', batch } } })));
   await expect(sent[2]).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' });
   // The next append opens another stream.
   expect(await messageOf(append('one'))).toBe('first');
