@@ -4,7 +4,6 @@ inputs:
   - directory: .
     paths:
       [
-        proto/commitlog/raft,
         proto/commitlog/membership,
         proto/commitlog/system,
         proto/commitlog/requests,

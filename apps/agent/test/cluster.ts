@@ -2,8 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ApiServer, ChannelCredentials, ServerCredentials } from '@commitlog/api';
-import { raftV1 } from '@commitlog/api/peer';
-import { GrpcTransport } from '@commitlog/cluster';
+import { FramedTransport } from '@commitlog/cluster';
 import { handshakeOf } from '@commitlog/cluster/test/peers/nodes.js';
 import { memberId, nodeOf, RaftHost } from '@commitlog/raft';
 import { ReplicatedLog } from '@commitlog/replicated-log';
@@ -21,9 +20,9 @@ export class TestNode {
   readonly log: ReplicatedLog;
   readonly #server: ApiServer;
   readonly #host: RaftHost;
-  readonly #transport: GrpcTransport;
+  readonly #transport: FramedTransport;
 
-  private constructor(name: string, log: ReplicatedLog, server: ApiServer, host: RaftHost, transport: GrpcTransport) {
+  private constructor(name: string, log: ReplicatedLog, server: ApiServer, host: RaftHost, transport: FramedTransport) {
     this.name = name;
     this.log = log;
     this.#server = server;
@@ -32,7 +31,7 @@ export class TestNode {
   }
 
   static async start(name: string, dir: string, names: readonly string[], addresses: Map<string, string>) {
-    const transport = new GrpcTransport(
+    const transport = new FramedTransport(
       { self: { ...handshakeOf(name), storageId: storageIdOf(name) } },
       {
         addressOf: (node) => addresses.get(node),
@@ -49,7 +48,7 @@ export class TestNode {
         onDefect: ({ error }) => console.error(name, error),
       },
     );
-    server.serve(raftV1.RaftServiceDefinition, transport.handlers);
+    server.serveFrames((frames, principal) => transport.serveFrames(frames, principal));
     await server.start();
     addresses.set(name, `127.0.0.1:${server.port}`);
     const host = new RaftHost({}, { transport, clock });

@@ -3,9 +3,9 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { adminV1, fromStatus, logsV1, logV1, manyLogsV1 } from '@commitlog/api';
-import { membershipV1, raftV1 } from '@commitlog/api/peer';
+import { connectFrames, membershipV1, peerV1 } from '@commitlog/api/peer';
 import { connect } from '@commitlog/client';
-import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type NodeProcess, ProcessCluster } from '../../cluster/process-cluster.js';
 import { sdkSettingsOf } from '../../cluster/sdk.js';
 import { judge } from '../../faults/judge.js';
@@ -163,9 +163,12 @@ describe('three processes with certificates', () => {
     const membership = cluster.client(node, membershipV1.MembershipServiceDefinition);
     await expect(membership.identify({ handshake })).rejects.toMatchObject(denied);
     await expect(membership.leave({ handshake })).rejects.toMatchObject(denied);
-    const stream = cluster.client(node, raftV1.RaftServiceDefinition).control();
-    void stream.write({ content: { $case: 'handshake', value: handshake } }).catch(() => {});
-    await expect(stream[Symbol.asyncIterator]().next()).rejects.toMatchObject(denied);
+    const closed = new AbortController();
+    onTestFinished(() => closed.abort());
+    const init = { target: cluster.addressOf(node), signal: closed.signal };
+    const raft = await connectFrames(init, { credentials: cluster.credentials('writer') });
+    raft.send([peerV1.Handshake.encode(handshake).finish()]);
+    await expect(raft.receive(() => {})).rejects.toMatchObject(denied);
   });
 
   it('a killed leader under load: another one leads, and all nodes have every acknowledged record once', async () => {

@@ -1,6 +1,6 @@
 /**
- * What nodes say to each other: the services for Raft, gossip, the cluster's key-value store and
- * HTTP requests to logs, framed connections, the handshake that begins each connection, and
+ * What nodes say to each other: the services for gossip, the cluster's key-value store and HTTP
+ * requests to logs, framed connections for Raft, the handshake that begins each connection, and
  * protocol numbers.
  *
  * @packageDocumentation
@@ -9,7 +9,6 @@ export * as coordinatorV1 from './generated/commitlog/coordinator/v1/coordinator
 export * as inspectionV1 from './generated/commitlog/inspection/v1/inspection.js';
 export * as membershipV1 from './generated/commitlog/membership/v1/membership.js';
 export * as peerV1 from './generated/commitlog/peer/v1/handshake.js';
-export * as raftV1 from './generated/commitlog/raft/v1/raft.js';
 export * as requestsV1 from './generated/commitlog/requests/v1/requests.js';
 export * as systemV1 from './generated/commitlog/system/v1/system.js';
 export { type Forwarded, forwardedHeaders } from './grpc/forwarded.js';

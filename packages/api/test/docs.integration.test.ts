@@ -16,7 +16,7 @@ import {
   permissionOf,
   replicasV1,
 } from '../src/index.js';
-import { coordinatorV1, inspectionV1, membershipV1, raftV1, requestsV1, systemV1 } from '../src/peer.js';
+import { coordinatorV1, inspectionV1, membershipV1, requestsV1, systemV1 } from '../src/peer.js';
 import { TestCa } from './certificates.js';
 
 const packageDirectory = fileURLToPath(new URL('..', import.meta.url));
@@ -72,7 +72,6 @@ describe('docs/reference/api.md', () => {
     const { GroupsDefinition } = groupsV1;
     const { AdminServiceDefinition } = adminV1;
     const peers = [
-      raftV1.RaftServiceDefinition,
       membershipV1.MembershipServiceDefinition,
       systemV1.SystemServiceDefinition,
       requestsV1.RequestServiceDefinition,

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { fromBinary } from '@bufbuild/protobuf';
 import { BinaryReader } from '@bufbuild/protobuf/wire';
 import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt';
@@ -17,7 +17,7 @@ import {
   requirementOf,
   type ServiceDefinition,
 } from '../src/index.js';
-import { coordinatorV1, inspectionV1, membershipV1, raftV1, requestsV1, systemV1 } from '../src/peer.js';
+import { coordinatorV1, inspectionV1, membershipV1, requestsV1, systemV1 } from '../src/peer.js';
 import { permissionField } from '../src/service.js';
 
 const files = fileDescriptors().map((bytes) => fromBinary(FileDescriptorProtoSchema, bytes));
@@ -30,7 +30,6 @@ const definitions: readonly ServiceDefinition[] = [
   replicasV1.ReplicasServiceDefinition,
   inspectionV1.InspectionServiceDefinition,
   coordinatorV1.CoordinatorServiceDefinition,
-  raftV1.RaftServiceDefinition,
   membershipV1.MembershipServiceDefinition,
   systemV1.SystemServiceDefinition,
   requestsV1.RequestServiceDefinition,
@@ -180,14 +179,4 @@ describe('the contract of the older service', () => {
     const answer = logV1.ConsumeResponse.decode(Buffer.from('12080a0268691007' + '1802', 'hex'));
     expect(answer.record).toMatchObject({ value: Buffer.from('hi'), offset: 7n, term: 2n });
   });
-});
-
-it('raft: has a message for every kind of the raft package', () => {
-  const source = readFileSync(new URL('../../raft/src/core/message.ts', import.meta.url), 'utf8');
-  const kinds = [...source.matchAll(/readonly kind: '([a-z-]+)'/g)].map(([, kind]) => kind!.replaceAll('-', '_'));
-  expect(kinds.length).toBeGreaterThan(15);
-  const raft = files.find(({ name }) => name === 'commitlog/raft/v1/raft.proto')!;
-  const body = raft.messageType.find(({ name }) => name === 'Message')!;
-  const fields = body.field.filter((field) => field.number >= 10).map(({ name }) => name);
-  expect(fields.sort()).toEqual(kinds.sort());
 });

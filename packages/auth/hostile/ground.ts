@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { ConnectionOptions } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import { ApiChannel, ClientTls, logV1, type ServiceClient } from '@commitlog/api';
-import { membershipV1, raftV1 } from '@commitlog/api/peer';
+import { connectFrames, type Frames, membershipV1 } from '@commitlog/api/peer';
 import { nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
 import { temporaryDirectory } from '../../../scripts/kit/temporary.mjs';
 import { type Authority, createAuthority, defaultModelPath, openAuthority, saveIssued } from '../src/index.js';
@@ -29,8 +29,9 @@ export interface Bearer {
 /** Clients for all services of the server. */
 export interface Clients {
   readonly log: ServiceClient<typeof logV1.LogDefinition>;
-  readonly raft: ServiceClient<typeof raftV1.RaftServiceDefinition>;
   readonly membership: ServiceClient<typeof membershipV1.MembershipServiceDefinition>;
+  /** Opens a connection for Raft. */
+  connectRaft(): Promise<Frames>;
   close(): void;
 }
 
@@ -171,12 +172,17 @@ export class Ground {
     const credentials = await ClientTls.open(async () => ({ ca: this.authority.certificatePem, cert, key }), {
       reloadMs: 0,
     });
-    const channel = new ApiChannel({ target: `localhost:${this.port}` }, { credentials });
+    const target = `localhost:${this.port}`;
+    const channel = new ApiChannel({ target }, { credentials });
+    const closed = new AbortController();
     return {
       log: channel.client(logV1.LogDefinition),
-      raft: channel.client(raftV1.RaftServiceDefinition),
       membership: channel.client(membershipV1.MembershipServiceDefinition),
-      close: () => channel.close(),
+      connectRaft: () => connectFrames({ target, signal: closed.signal }, { credentials }),
+      close: () => {
+        channel.close();
+        closed.abort();
+      },
     };
   }
 

@@ -10,7 +10,7 @@ export { reconcile } from './members/reconcile.js';
 export { Reconciler } from './members/reconciler.js';
 export { Roster } from './members/roster.js';
 export { Forwarding } from './peers/forwarding.js';
-export { GrpcTransport } from './peers/raft-transport.js';
+export { FramedTransport } from './peers/raft-transport.js';
 export type * from './signature-types.js';
 export { LastUses } from './system/last-uses.js';
 export { SystemGroup } from './system/system-group.js';

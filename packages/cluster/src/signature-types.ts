@@ -8,6 +8,6 @@ export type { Change, ClusterView, KnownNode, ReconcileSettings } from './member
 export type { ReconcilerComponents, ReconcilerInit } from './members/reconciler.js';
 export type { RosterComponents } from './members/roster.js';
 export type { ForwardedCall, ForwardingComponents } from './peers/forwarding.js';
-export type { GrpcTransportComponents, GrpcTransportInit, PeerCheck } from './peers/raft-transport.js';
+export type { FramedTransportComponents, FramedTransportInit, PeerCheck } from './peers/raft-transport.js';
 export type { SystemGroupComponents, SystemGroupInit } from './system/system-group.js';
 export type { SystemPeer, SystemPeers } from './system/system-leader.js';

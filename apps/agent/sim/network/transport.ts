@@ -34,7 +34,6 @@ export function transportOver(
     if (before?.handshake !== sent.handshake) check?.greeted(sent.handshake);
     check?.heard(sent.handshake, sent.generation);
   };
-  const refuse = () => Promise.reject(new Error('simulated nodes open no streams for Raft'));
   return {
     send: (node, lane, packet) => {
       if (!isClosed) packets.send(node, lane, packet);
@@ -56,7 +55,6 @@ export function transportOver(
     },
     connect: () => {},
     contactFirst: () => {},
-    handlers: { control: refuse, bulk: refuse },
-    serveFrames: refuse,
+    serveFrames: () => Promise.reject(new Error('simulated nodes open no connections for Raft')),
   };
 }

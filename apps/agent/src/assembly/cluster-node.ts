@@ -16,7 +16,6 @@ import type {
   FramesHandler,
   inspectionV1,
   membershipV1,
-  raftV1,
   requestsV1,
   systemV1,
 } from '@commitlog/api/peer';
@@ -114,7 +113,6 @@ export class ClusterNode implements ClientServices {
   readonly replicasService: Handlers<typeof replicasV1.ReplicasServiceDefinition>;
   /** For clients outside the nodes' network. */
   readonly external: ClientServices;
-  readonly raftService: Handlers<typeof raftV1.RaftServiceDefinition>;
   readonly raftFrames: FramesHandler;
   readonly membershipService: Handlers<typeof membershipV1.MembershipServiceDefinition>;
   readonly systemService: Handlers<typeof systemV1.SystemServiceDefinition>;
@@ -198,7 +196,6 @@ export class ClusterNode implements ClientServices {
 
     // The services for other nodes.
     this.inspectionService = inspectionService;
-    this.raftService = transport.handlers;
     this.raftFrames = (frames, principal) => transport.serveFrames(frames, principal);
     this.membershipService = this.#newMembershipService();
     this.systemService = system.service;

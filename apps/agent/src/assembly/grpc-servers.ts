@@ -11,15 +11,7 @@ import {
   type ServiceDefinition,
   tracing,
 } from '@commitlog/api';
-import {
-  coordinatorV1,
-  type Frames,
-  inspectionV1,
-  membershipV1,
-  raftV1,
-  requestsV1,
-  systemV1,
-} from '@commitlog/api/peer';
+import { coordinatorV1, type Frames, inspectionV1, membershipV1, requestsV1, systemV1 } from '@commitlog/api/peer';
 import { addressText, handshakeIn, type NewcomerHandlers } from '@commitlog/cluster/internal';
 import type { Logger } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
@@ -75,11 +67,6 @@ export class GrpcServers {
     serve(adminV1.AdminServiceDefinition, (node) => node.adminService);
     serve(replicasV1.ReplicasServiceDefinition, (node) => node.replicasService);
     serve(inspectionV1.InspectionServiceDefinition, (node) => node.inspectionService);
-    const raft = openedLater(raftV1.RaftServiceDefinition, () => opened()?.raftService);
-    server.serve(raftV1.RaftServiceDefinition, {
-      ...raft,
-      control: (requests, ...call) => (opened() ? raft.control(requests, ...call) : refuseStream(requests, newcomer)),
-    });
     server.serveFrames(
       (frames, principal) => opened()?.raftFrames(frames, principal) ?? refuseFrames(frames, newcomer),
     );
@@ -149,16 +136,4 @@ function refuseFrames(frames: Frames, newcomer: NewcomerHandlers | undefined): P
     newcomer?.hear(handshakeIn(frame));
     throw notOpen();
   });
-}
-
-/** The same for the gRPC streams of a cluster that does not use frames yet. */
-async function refuseStream(
-  requests: AsyncIterable<raftV1.ControlRequest>,
-  newcomer: NewcomerHandlers | undefined,
-): Promise<never> {
-  for await (const { content } of requests) {
-    if (content?.$case === 'handshake') newcomer?.hear(content.value);
-    break;
-  }
-  throw notOpen();
 }

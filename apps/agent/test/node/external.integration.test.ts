@@ -1,5 +1,5 @@
 import { ApiChannel, adminV1, ChannelCredentials, logV1, type ServiceDefinition } from '@commitlog/api';
-import { raftV1 } from '@commitlog/api/peer';
+import { membershipV1 } from '@commitlog/api/peer';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { type Agent, createTestCluster, type TestCluster } from '../../src/index.js';
 
@@ -53,8 +53,8 @@ it('names only outside addresses: of servers, of members, and of the leader', as
 
 it('has no services for nodes', async () => {
   const [agent] = cluster.agents.values();
-  const stream = outside(agent!, raftV1.RaftServiceDefinition).control();
-  await expect(stream[Symbol.asyncIterator]().next()).rejects.toMatchObject({ code: 'UNIMPLEMENTED' });
+  const identified = outside(agent!, membershipV1.MembershipServiceDefinition).identify({ handshake: undefined });
+  await expect(identified).rejects.toMatchObject({ code: 'UNIMPLEMENTED' });
 });
 
 it('a leader without an outside address is not named, but gets what is passed on', async () => {

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { connect } from 'node:tls';
-import { ApiChannel, ApiServer, ChannelCredentials } from '@commitlog/api';
-import { membershipV1, raftV1 } from '@commitlog/api/peer';
+import { ApiServer, ClientTls, pemFiles } from '@commitlog/api';
+import { connectFrames, membershipV1, peerV1 } from '@commitlog/api/peer';
 import { type Authority, createAuthority, openAuthority, saveIssued } from '@commitlog/auth';
 import { identify } from '@commitlog/cluster/test/internals.js';
 import { handshakeOf } from '@commitlog/cluster/test/peers/nodes.js';
@@ -322,18 +322,15 @@ it('only a node of its own CA keeps a new node from creating a cluster', async (
   agent.start().catch(() => {});
   await expect.poll(() => info.mock.calls.flat()).toContainEqual(expect.stringContaining('listening for former peers'));
 
-  /** Opens a Raft stream with the certificate in `NAME.crt`. @returns the code of its error */
+  /** Opens a Raft connection with the certificate in `NAME.crt`. @returns the code of its error */
   const greet = async (name: string): Promise<unknown> => {
-    const [ca, key, cert] = await Promise.all(
-      ['ca/ca.crt', `${name}.key`, `${name}.crt`].map((file) => readFile(join(dir, file))),
-    );
-    const channel = new ApiChannel({ target }, { credentials: ChannelCredentials.createSsl(ca, key, cert) });
-    closing.push(async () => channel.close());
-    const stream = channel.client(raftV1.RaftServiceDefinition).control();
-    const handshake = handshakeOf(name);
-    // The reader gets the error.
-    stream.write({ content: { $case: 'handshake', value: handshake } }).catch(() => {});
-    return await Array.fromAsync(stream).catch((failure: { code: string }) => failure.code);
+    const paths = { ca: join(dir, 'ca/ca.crt'), key: join(dir, `${name}.key`), cert: join(dir, `${name}.crt`) };
+    const credentials = await ClientTls.open(pemFiles(paths), { reloadMs: 0 });
+    const closed = new AbortController();
+    closing.push(async () => closed.abort());
+    const frames = await connectFrames({ target, signal: closed.signal }, { credentials });
+    frames.send([peerV1.Handshake.encode(handshakeOf(name)).finish()]);
+    return await frames.receive(() => {}).catch((failure: { code: string }) => failure.code);
   };
   const client = { certificate: join(dir, 'root.crt'), key: join(dir, 'root.key') };
   await saveIssued(await authority.issue({ kind: 'client', subject: 'root' }), client, world);

@@ -4,8 +4,7 @@ import type { Codec } from '../service.js';
 
 /**
  * Maximum number of tags and lengths in one message. Two bytes can decode to an object a hundred
- * times that size, so a limit on bytes is not enough. The largest messages between nodes use two
- * thirds of it.
+ * times that size, so a limit on bytes is not enough.
  */
 const wordsMax = 262_144;
 

@@ -47,7 +47,7 @@ export interface Authorizer {
 
 /** A refusal for the audit log that did not come from the authorizer. */
 export interface Refusal {
-  /** For example `/commitlog.raft.v1.RaftService/Control`. */
+  /** For example `/commitlog.membership.v1.MembershipService/Gossip`. */
   readonly method: string;
   /** Address and port. */
   readonly peer: string;

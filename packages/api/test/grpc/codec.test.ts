@@ -1,40 +1,26 @@
 import { describe, expect, it } from 'vitest';
 import { decode, encode } from '../../src/grpc/codec.js';
-import { logV1 } from '../../src/index.js';
-import { raftV1 } from '../../src/peer.js';
-
-/** The largest message that a node sends to another with many common groups. */
-const heartbeats = Array.from({ length: 8192 }, (_, id) =>
-  raftV1.Message.fromPartial({
-    group: `log-${id}`,
-    id,
-    from: 'n1@4d5e6f',
-    to: 'n2@7a8b9c',
-    term: 9,
-    body: { $case: 'heartbeat', value: { round: 1, commit: 1_000_000 } },
-  }),
-);
-const entries = Array.from({ length: 20_000 }, (_, at) =>
-  raftV1.Entry.fromPartial({ index: at + 1, term: 9, type: 1, data: Buffer.alloc(70, 1) }),
-);
+import { logV1, manyLogsV1 } from '../../src/index.js';
+import { requestsV1 } from '../../src/peer.js';
 
 describe('a message', () => {
-  it.each([
-    ['heartbeats', raftV1.Packet.fromPartial({ messages: heartbeats })],
-    ['entries', raftV1.Packet.fromPartial({ messages: [{ body: { $case: 'append', value: { entries } } }] })],
-  ])('decodes as many %s as the largest message between nodes has', (_, packet) => {
-    const bytes = Buffer.from(raftV1.Packet.encode(packet).finish());
-    const again = raftV1.Packet.encode(decode(raftV1.Packet, bytes)).finish();
+  it('decodes a bundle of 20,000 appends', () => {
+    const messages = Array.from({ length: 20_000 }, (_, at) => ({
+      number: BigInt(at + 1),
+      action: { $case: 'append' as const, value: { log: `log-${at}`, batch: Buffer.alloc(70, 1) } },
+    }));
+    const bytes = Buffer.from(manyLogsV1.AppendManyRequests.encode({ messages }).finish());
+    const again = manyLogsV1.AppendManyRequests.encode(decode(manyLogsV1.AppendManyRequests, bytes)).finish();
     expect(bytes.equals(again)).toBe(true);
   });
 
   it.each([
-    ['entries of nothing', Buffer.from('1a00', 'hex')],
+    ['empty messages', Buffer.from('5200', 'hex')],
     ['unknown fields', Buffer.from('a20600', 'hex')],
   ])('refuses a million %s before they use much memory', (_, part) => {
-    const append = Buffer.alloc(1_000_000 * part.length, part);
+    const bundle = Buffer.alloc(1_000_000 * part.length, part);
     const before = process.memoryUsage().heapUsed;
-    expect(() => decode(raftV1.Append, append)).toThrow(/more than 262144 tags and lengths/);
+    expect(() => decode(manyLogsV1.AppendManyRequests, bundle)).toThrow(/more than 262144 tags and lengths/);
     expect(process.memoryUsage().heapUsed - before).toBeLessThan(150_000_000);
   });
 
@@ -46,9 +32,11 @@ describe('a message', () => {
     }
   });
 
-  it.each([1, 2 ** 31, 2 ** 32 - 1, 2 ** 32, Number.MAX_SAFE_INTEGER])('encodes the number %i', (commit) => {
-    const append = raftV1.Append.fromPartial({ commit });
-    expect(encode(raftV1.Append, append)).toEqual(Buffer.from(raftV1.Append.encode(append).finish()));
+  it.each([1, 2 ** 31, 2 ** 32 - 1, 2 ** 32, Number.MAX_SAFE_INTEGER])('encodes the number %i', (number) => {
+    const response = requestsV1.MarkResponse.fromPartial({ number });
+    expect(encode(requestsV1.MarkResponse, response)).toEqual(
+      Buffer.from(requestsV1.MarkResponse.encode(response).finish()),
+    );
   });
 
   it('a message that cannot be encoded leaves no bytes in the next one', () => {

@@ -4,7 +4,7 @@ import { ServerCredentials } from '@grpc/grpc-js';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { Guard } from '../../src/grpc/guard.js';
 import { ApiServer, adminV1, type Handlers, logV1, type Refusal } from '../../src/index.js';
-import { checkHandshake, forwardedHeaders, raftV1 } from '../../src/peer.js';
+import { checkHandshake, forwardedHeaders, membershipV1 } from '../../src/peer.js';
 import { type Identity, TestCa } from '../certificates.js';
 import {
   drain,
@@ -234,16 +234,18 @@ describe('a call that a node passes on for a client', () => {
 });
 
 describe('a method for nodes', () => {
-  const raft: Handlers<typeof raftV1.RaftServiceDefinition> = {
-    async control(requests, { principal }, responses) {
+  const membership: Handlers<typeof membershipV1.MembershipServiceDefinition> = {
+    async gossip(requests, { principal }, responses) {
       const toNodeId = principal.kind === 'node' ? principal.nodeId : '';
       for await (const { content } of requests) {
         const theirs = content?.$case === 'handshake' ? content.value : undefined;
         checkHandshake(theirs, { self: handshake, principal });
-        await responses.write({ handshake: { ...handshake, toNodeId } });
+        await responses.write({ content: { $case: 'handshake', value: { ...handshake, toNodeId } } });
       }
     },
-    async bulk() {},
+    identify: () => expect.unreachable(),
+    keyring: () => expect.unreachable(),
+    leave: () => expect.unreachable(),
   };
   const handshake = {
     protocolMin: 1,
@@ -255,22 +257,22 @@ describe('a method for nodes', () => {
     toStorageId: '',
   };
 
-  const raftAs = async (name: string, uri?: string) => {
-    secured = await secure(authorizer, (server) => server.serve(raftV1.RaftServiceDefinition, raft));
-    return secured.as(await secured.ca.issue(name, uri)).client(raftV1.RaftServiceDefinition);
+  const membershipAs = async (name: string, uri?: string) => {
+    secured = await secure(authorizer, (server) => server.serve(membershipV1.MembershipServiceDefinition, membership));
+    return secured.as(await secured.ca.issue(name, uri)).client(membershipV1.MembershipServiceDefinition);
   };
 
   it('accepts a node, and passes its id to the handler', async () => {
-    const node = await raftAs('n7', 'spiffe://test/node/n7');
-    const stream = node.control();
+    const node = await membershipAs('n7', 'spiffe://test/node/n7');
+    const stream = node.gossip();
     await stream.write({ content: { $case: 'handshake', value: { ...handshake, nodeId: 'n7' } } });
     stream.end();
-    expect(await drain(stream)).toMatchObject([{ handshake: { nodeId: 'n1', toNodeId: 'n7' } }]);
+    expect(await drain(stream)).toMatchObject([{ content: { value: { nodeId: 'n1', toNodeId: 'n7' } } }]);
   });
 
   it("refuses a node that claims another node's id, and notifies the auditor", async () => {
-    const node = await raftAs('n7', 'spiffe://test/node/n7');
-    const stream = node.control();
+    const node = await membershipAs('n7', 'spiffe://test/node/n7');
+    const stream = node.gossip();
     await stream.write({ content: { $case: 'handshake', value: { ...handshake, nodeId: 'n2' } } });
     const refused = await failureOf(drain(stream));
     expect(refused).toMatchObject({ code: 'PERMISSION_DENIED' });
@@ -279,12 +281,12 @@ describe('a method for nodes', () => {
 
   it('refuses a client with any grant, and notifies the auditor', async () => {
     authorizer.change(['alice node *']);
-    const alice = await raftAs('alice');
-    const stream = alice.control();
+    const alice = await membershipAs('alice');
+    const stream = alice.gossip();
     stream.write({ content: { $case: 'handshake', value: handshake } }).catch(() => {});
     expect(await failureOf(drain(stream))).toMatchObject({ code: 'PERMISSION_DENIED' });
     expect(secured.refusals).toMatchObject([
-      { method: '/commitlog.raft.v1.RaftService/Control', principal: { kind: 'client', subject: 'alice' } },
+      { method: '/commitlog.membership.v1.MembershipService/Gossip', principal: { kind: 'client', subject: 'alice' } },
     ]);
   });
 });

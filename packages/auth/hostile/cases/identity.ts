@@ -1,7 +1,8 @@
 import { strict as assert } from 'node:assert';
+import { peerV1 } from '@commitlog/api/peer';
 import { clientAuth, type Forgery, serverAuth } from '../../test/forge.js';
 import { always, type Case } from '../case.js';
-import { drain, requireAudited, requireError, withNothingStored } from '../expect.js';
+import { requireAudited, requireError, withNothingStored } from '../expect.js';
 import type { Bearer, Clients, Ground } from '../ground.js';
 
 const both = [serverAuth, clientAuth];
@@ -44,21 +45,11 @@ const handshakeOf = (nodeId: string) => ({
   toStorageId: '',
 });
 
-/** The first message on a stream between nodes. */
-const opening = (nodeId: string) => ({ content: { $case: 'handshake', value: handshakeOf(nodeId) } }) as const;
-
-async function control({ raft }: Clients, nodeId: string): Promise<unknown> {
-  const stream = raft.control();
-  stream.write(opening(nodeId)).catch(() => {});
-  stream.end();
-  return drain(stream);
-}
-
-async function bulk({ raft }: Clients, nodeId: string): Promise<unknown> {
-  const stream = raft.bulk();
-  stream.write(opening(nodeId)).catch(() => {});
-  stream.end();
-  return drain(stream);
+/** Opens a connection for Raft. Resolves with the answer to its handshake. */
+async function greet(clients: Clients, nodeId: string): Promise<Buffer> {
+  const frames = await clients.connectRaft();
+  frames.send([peerV1.Handshake.encode(handshakeOf(nodeId)).finish()]);
+  return await new Promise((resolve, reject) => void frames.receive(resolve).catch(reject));
 }
 
 /**
@@ -76,15 +67,12 @@ export const identityCases: readonly Case[] = [
       await requireAudited(ground, (record) => record.kind === 'call-refused' && record.subject === '');
     }),
   ),
-  always("a client's certificate on Raft calls: PERMISSION_DENIED, audited, nothing changed", (ground) =>
+  always("a client's certificate on Raft's connections: PERMISSION_DENIED, audited, nothing changed", (ground) =>
     as(ground, ground.alice, async (clients) => {
-      await withNothingStored(ground, async () => {
-        await requireError(control(clients, 'n2'), 'PERMISSION_DENIED');
-        await requireError(bulk(clients, 'n2'), 'PERMISSION_DENIED');
-      });
+      await withNothingStored(ground, () => requireError(greet(clients, 'n2'), 'PERMISSION_DENIED'));
       await requireAudited(
         ground,
-        (record) => record.kind === 'call-refused' && record.subject === 'alice' && record.method.includes('raft'),
+        (record) => record.kind === 'call-refused' && record.subject === 'alice' && record.method.includes('frames'),
       );
     }),
   ),
@@ -106,8 +94,7 @@ export const identityCases: readonly Case[] = [
     async (ground) => {
       await as(ground, await ground.issueNode('n2'), async (clients) => {
         await withNothingStored(ground, async () => {
-          await requireError(control(clients, 'n3'), 'PERMISSION_DENIED');
-          await requireError(bulk(clients, 'n3'), 'PERMISSION_DENIED');
+          await requireError(greet(clients, 'n3'), 'PERMISSION_DENIED');
           await requireError(clients.membership.leave({ handshake: handshakeOf('n3') }), 'PERMISSION_DENIED');
         });
         await requireAudited(
@@ -115,7 +102,7 @@ export const identityCases: readonly Case[] = [
           (record) => record.kind === 'call-refused' && record.subject === 'spiffe://prod/node/n2',
         );
         const { stored } = await ground.report();
-        await control(clients, 'n2');
+        await greet(clients, 'n2');
         assert.equal((await ground.report()).stored.peers, stored.peers + 1);
       });
     },

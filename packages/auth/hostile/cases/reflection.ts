@@ -30,7 +30,7 @@ export const reflectionCases: readonly Case[] = [
     always(`reflection ${version}: services and the files that describe them`, async (ground) => {
       const raw = new RawConnection(ground);
       const services = await reflect(raw, version, ask.services, '*');
-      for (const service of ['log.v1.Log', 'commitlog.raft.v1.RaftService', 'grpc.health.v1.Health']) {
+      for (const service of ['log.v1.Log', 'commitlog.membership.v1.MembershipService', 'grpc.health.v1.Health']) {
         assert.ok(services.includes(service), `${service} is not listed`);
       }
       const file = await reflect(raw, version, ask.fileContaining, 'log.v1.Log');

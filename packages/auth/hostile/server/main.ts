@@ -3,7 +3,7 @@
  * paths of its files as JSON.
  */
 import { ApiServer, logV1 } from '@commitlog/api';
-import { membershipV1, raftV1 } from '@commitlog/api/peer';
+import { membershipV1 } from '@commitlog/api/peer';
 import { nodeClock as clock, nodeFiles as files } from '@commitlog/runtime/node';
 import {
   type AuditRecord,
@@ -14,7 +14,7 @@ import {
   subjectOf,
 } from '../../src/index.js';
 import type { Memory, Report, ServerFiles } from './report.js';
-import { logHandlers, membershipHandlers, raftHandlers, Stored } from './services.js';
+import { logHandlers, membershipHandlers, raftHandler, Stored } from './services.js';
 
 const { model, policy, ...paths } = JSON.parse(process.argv[2]!) as ServerFiles;
 const audited: AuditRecord[] = [];
@@ -44,7 +44,7 @@ const server = new ApiServer(
   },
 );
 server.serve(logV1.LogDefinition, logHandlers(stored));
-server.serve(raftV1.RaftServiceDefinition, raftHandlers(stored, audit));
+server.serveFrames(raftHandler(stored, audit));
 server.serve(membershipV1.MembershipServiceDefinition, membershipHandlers(stored, audit));
 await server.start();
 

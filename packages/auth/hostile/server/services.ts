@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { ApiError, type CallContext, type Handlers, type logV1, offsetOutOfRange, requireOffset } from '@commitlog/api';
-import { checkHandshake, type membershipV1, type peerV1, type raftV1 } from '@commitlog/api/peer';
+import { checkHandshake, type FramesHandler, type membershipV1, peerV1 } from '@commitlog/api/peer';
 import { admitBatch, BatchError } from '@commitlog/record';
 import { type AuditTrail, subjectOf } from '../../src/index.js';
 
@@ -75,21 +75,14 @@ function requireBatch(batch: Uint8Array): void {
   }
 }
 
-/** Services between nodes. A peer is accepted if its handshake matches its certificate. */
-export function raftHandlers(stored: Stored, audit: AuditTrail): Handlers<typeof raftV1.RaftServiceDefinition> {
+/** Accepts a peer if its handshake matches its certificate. */
+export function raftHandler(stored: Stored, audit: AuditTrail): FramesHandler {
   const believe = believer(stored, audit);
-  return {
-    async control(requests, context, responses) {
-      for await (const { content } of requests) {
-        if (content?.$case === 'handshake') await responses.write({ handshake: believe(content.value, context) });
-      }
-    },
-    async bulk(requests, context, responses) {
-      for await (const { content } of requests) {
-        if (content?.$case === 'handshake') await responses.write({ handshake: believe(content.value, context) });
-      }
-    },
-  };
+  return (frames, principal) =>
+    frames.receive((frame) => {
+      const answer = believe(peerV1.Handshake.decode(frame), { principal, method: 'raft', peer: '' });
+      frames.send([peerV1.Handshake.encode(answer).finish()]);
+    });
 }
 
 export function membershipHandlers(
@@ -112,7 +105,10 @@ export function membershipHandlers(
 }
 
 function believer(stored: Stored, audit: AuditTrail) {
-  return (theirs: peerV1.Handshake | undefined, { principal, method, peer }: CallContext): peerV1.Handshake => {
+  return (
+    theirs: peerV1.Handshake | undefined,
+    { principal, method, peer }: Pick<CallContext, 'principal' | 'method' | 'peer'>,
+  ): peerV1.Handshake => {
     try {
       checkHandshake(theirs, { self, principal });
     } catch (error) {

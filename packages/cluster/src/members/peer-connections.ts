@@ -1,11 +1,11 @@
 import { membersOf, nodeOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
 import type { Wakeup } from '@commitlog/runtime';
-import type { GrpcTransport } from '../peers/raft-transport.js';
+import type { FramedTransport } from '../peers/raft-transport.js';
 
 export interface PeerConnectionsComponents {
   readonly log: { readonly member: Pick<ReplicatedLog['member'], 'self' | 'status'> };
-  readonly transport: Pick<GrpcTransport, 'connect'>;
+  readonly transport: Pick<FramedTransport, 'connect'>;
   /** Rung when gossip has news, so that a returning node is contacted at once. */
   readonly wakeup: Wakeup;
 }

@@ -172,8 +172,6 @@ export async function openParts(
     {
       addressOf,
       credentials: peers.ofAnyNode,
-      isFramed: () => features.has('frames'),
-      allowsPackedFrames: () => features.has('packedFrames'),
       check,
       clock,
       onBroken: (node, lane, error) => {

@@ -1,10 +1,18 @@
-import { type Entry, type EntryType, type Envelope, isSnapshotPart, type NodeHeartbeat } from '@commitlog/raft';
-import { requireSender } from './raft-codec.js';
+import { ApiError } from '@commitlog/api';
+import {
+  type Entry,
+  type EntryType,
+  type Envelope,
+  isSnapshotPart,
+  type Message,
+  type NodeHeartbeat,
+  nodeOf,
+} from '@commitlog/raft';
 
 /*
  * The frame is a u32 length, little-endian; JSON of that length; and the bytes of the entries and
- * snapshot parts in their order, for which the JSON has only the lengths. The JSON is a list of
- * envelopes, or a heartbeat of the node. `packed-frames.ts` describes a faster form.
+ * snapshot parts in their order, for which the JSON has only the lengths. The JSON is a heartbeat
+ * of the node, or a list of envelopes. Lists are sent inside the frames of `packed-frames.ts`.
  */
 
 type FramedEntry = readonly [index: number, term: number, type: EntryType, bytes: number];
@@ -57,6 +65,24 @@ function complete({ message }: Envelope, sender: string, take: (bytes: number) =
   framed.entries = entries.map(
     (each): Entry => ({ index: each[0], term: each[1], type: each[2], data: take(each[3]) }),
   );
+}
+
+/**
+ * @throws ApiError `INVALID_REQUEST` unless the message names two members; `PERMISSION_DENIED` if it
+ * is in the name of another node than `sender`
+ */
+function requireSender({ from, to }: Message, sender: string): void {
+  requireMember(from);
+  requireMember(to);
+  if (nodeOf(from) === sender) return;
+  throw new ApiError('PERMISSION_DENIED', `node "${sender}" has sent a message as "${from}": expected its own name`);
+}
+
+function requireMember(text: string): void {
+  const at = text.lastIndexOf('@');
+  if (at >= 1 && at < text.length - 1) return;
+  const message = `expected a member as "node id@storage id", got "${text.slice(0, 100)}"`;
+  throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'packet' } });
 }
 
 function headOf(content: unknown): Buffer {

@@ -1,6 +1,5 @@
-import type { Entry, Envelope, Message } from '@commitlog/raft';
+import type { Entry, Envelope, MemberId, Message } from '@commitlog/raft';
 import { decodeJsonFrame, frameOfPacket } from './json-frames.js';
-import { type Route, routeOf, unboxed } from './short-frames.js';
 
 /*
  * The usual messages of a group differ only in their numbers. So a packed frame refers to group,
@@ -25,6 +24,13 @@ const headerBytes = 8;
 const numberBytes = 8;
 /** When all slots are filled, the sender begins again. That also forgets deleted groups. */
 const slotsMax = 4096;
+
+/** The names in a message, which its slot stands for. */
+interface Route {
+  readonly group: string;
+  readonly from: MemberId;
+  readonly to: MemberId;
+}
 
 /** Makes the compiler report a new field of a message, which packed frames would drop. */
 type Whole<Kind extends Message['kind']> = Required<Extract<Message, { kind: Kind }>>;
@@ -107,6 +113,10 @@ export class FrameUnpacker {
     this.#routes[slot] = routeOf(content[0]!);
     return content[0]!;
   }
+}
+
+function routeOf({ group, message: { from, to } }: Envelope): Route {
+  return { group, from, to };
 }
 
 /** @returns false if the message needs JSON. Then nothing was added */
@@ -215,4 +225,9 @@ class FrameReader {
     const { length } = this.#frame;
     if (this.#bytesAt !== length) throw new Error(`it has ${length} bytes, and describes ${this.#bytesAt}`);
   }
+}
+
+/** Without this, V8 stores a small integer from an f64 as an object, in each field it reaches. */
+function unboxed(value: number): number {
+  return (value | 0) === value ? value | 0 : value;
 }

@@ -2,13 +2,7 @@ import { checkHandshake, type peerV1 } from '@commitlog/api/peer';
 import { type Envelope, isSnapshotPart, type Lane, type NodeHeartbeat } from '@commitlog/raft';
 import { batchBytesMaxLargest } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
-import {
-  FramedStream,
-  type FramedStreamComponents,
-  GrpcStream,
-  type RaftStream,
-  redialAfterMs,
-} from './raft-stream.js';
+import { RaftStream, type RaftStreamComponents, redialAfterMs } from './raft-stream.js';
 
 /**
  * Maximum number of bytes that wait for a peer. Further packets are dropped; Raft sends them again.
@@ -35,11 +29,9 @@ export interface LinkInit {
   readonly address: string;
   /** This node's handshake, with which the peer's is compared. */
   readonly self: peerV1.Handshake;
-  /** Whether the link uses a framed connection instead of gRPC. */
-  readonly isFramed: boolean;
 }
 
-export interface LinkComponents extends FramedStreamComponents {
+export interface LinkComponents extends RaftStreamComponents {
   readonly clock: Clock;
   /** Returns the handshake for the peer. */
   readonly handshake: () => peerV1.Handshake;
@@ -63,7 +55,6 @@ interface Waiting {
  */
 export class RaftLink {
   readonly address: string;
-  readonly isFramed: boolean;
   readonly #init: LinkInit;
   readonly #components: LinkComponents;
   readonly #stream: RaftStream;
@@ -82,10 +73,9 @@ export class RaftLink {
 
   constructor(init: LinkInit, components: LinkComponents) {
     this.address = init.address;
-    this.isFramed = init.isFramed;
     this.#init = init;
     this.#components = components;
-    this.#stream = init.isFramed ? new FramedStream(init, components) : new GrpcStream(init, components);
+    this.#stream = new RaftStream(init, components);
   }
 
   /** Whether there is neither a connection nor an attempt to open one. */
@@ -167,7 +157,7 @@ export class RaftLink {
       await this.#stream.run(this.#components.handshake(), (handshake) => {
         // Refuse to talk to any node but the expected one.
         checkHandshake(handshake, { self, principal: { kind: 'node', cluster: '', nodeId: node } });
-        ended ??= this.#components.onOpen(handshake!);
+        ended ??= this.#components.onOpen(handshake);
         this.#state = 'ready';
         this.#flush();
       });

@@ -1,29 +1,21 @@
-import {
-  ApiError,
-  type CallContext,
-  type ChannelCredentials,
-  type Handlers,
-  type Outgoing,
-  type Principal,
-} from '@commitlog/api';
-import { checkHandshake, type Frames, type peerV1, type raftV1 } from '@commitlog/api/peer';
+import type { ChannelCredentials, Principal } from '@commitlog/api';
+import { checkHandshake, type Frames, type peerV1 } from '@commitlog/api/peer';
 import type { Envelope, Lane, NodeHeartbeat, RaftTransport } from '@commitlog/raft';
 import type { Clock } from '@commitlog/runtime';
 import type { Generation } from '../identity/generations.js';
 import { FirstContacts } from './first-contacts.js';
 import { FrameDecoder } from './frame-decoder.js';
-import { decodePacket } from './raft-codec.js';
 import { RaftLink } from './raft-link.js';
 import { frameOfHandshake, handshakeIn, redialAfterMs } from './raft-stream.js';
 
-export interface GrpcTransportInit {
+export interface FramedTransportInit {
   /** This node's handshake. */
   readonly self: peerV1.Handshake;
 }
 
 /** Exchanges generations with peers, so that an older copy of a data directory is recognised. */
 export interface PeerCheck {
-  /** Sent with each heartbeat on a framed connection. */
+  /** Sent with each heartbeat. */
   readonly generation: Generation | undefined;
   /** Sent with each handshake. */
   seenOf(node: string): peerV1.SeenGenerations | undefined;
@@ -34,7 +26,7 @@ export interface PeerCheck {
 
 type Heartbeat = NodeHeartbeat & { readonly generation?: Generation | undefined };
 
-export interface GrpcTransportComponents {
+export interface FramedTransportComponents {
   /**
    * Address of a node as `host:port`; `undefined` while it is unknown. Called for every packet,
    * because it may change.
@@ -42,21 +34,11 @@ export interface GrpcTransportComponents {
   readonly addressOf: (node: string) => string | undefined;
   /** Credentials for other nodes: mutual TLS, except on loopback. */
   readonly credentials: ChannelCredentials;
-  /**
-   * Whether all nodes accept framed connections, which are faster than gRPC. Called for every
-   * packet. Default: false.
-   */
-  readonly isFramed?: () => boolean;
-  /** Whether all nodes can read packed frames. Called for every packet. Default: false. */
-  readonly allowsPackedFrames?: () => boolean;
   readonly check?: PeerCheck;
   readonly clock: Clock;
   /** Called when a stream to a peer cannot be opened, or fails. Raft continues without it. */
   readonly onBroken: (node: string, lane: Lane, error: unknown) => void;
 }
-
-type Requests = AsyncIterable<raftV1.ControlRequest>;
-type Responses = Outgoing<raftV1.ControlResponse>;
 
 /** A peer whose handshake was accepted. */
 interface Greeted {
@@ -70,13 +52,13 @@ interface Greeted {
 }
 
 /**
- * Transports Raft's packets over gRPC or framed connections. This node opens two connections to
- * each peer, one per lane, and only sends on them. It receives on the connections that the peers
- * open, which `handlers` and `serveFrames` serve.
+ * Transports Raft's packets over framed connections. This node opens two connections to each peer,
+ * one per lane, and only sends on them. It receives on the connections that the peers open, which
+ * `serveFrames` serves.
  */
-export class GrpcTransport implements RaftTransport {
+export class FramedTransport implements RaftTransport {
   readonly #self: peerV1.Handshake;
-  readonly #components: GrpcTransportComponents;
+  readonly #components: FramedTransportComponents;
   readonly #contacts: FirstContacts;
   readonly #links = new Map<string, RaftLink>();
   /** Number of open streams from and to each node. */
@@ -92,17 +74,11 @@ export class GrpcTransport implements RaftTransport {
   #heard: ((node: string, heartbeat: NodeHeartbeat) => void) | undefined;
   #isClosed = false;
 
-  constructor({ self }: GrpcTransportInit, components: GrpcTransportComponents) {
+  constructor({ self }: FramedTransportInit, components: FramedTransportComponents) {
     this.#self = self;
     this.#components = components;
     this.#contacts = new FirstContacts(components.clock);
   }
-
-  /** The service for the connections that peers open. */
-  readonly handlers: Handlers<typeof raftV1.RaftServiceDefinition> = {
-    control: (requests, context, responses) => this.#serve(requests, context, responses),
-    bulk: (requests, context, responses) => this.#serve(requests, context, responses),
-  };
 
   /** Serves a framed connection that a peer has opened. */
   async serveFrames(frames: Frames, principal: Principal): Promise<void> {
@@ -174,13 +150,13 @@ export class GrpcTransport implements RaftTransport {
   #linkTo(node: string, lane: Lane, address: string): RaftLink {
     const name = `${lane} ${node}`;
     const known = this.#links.get(name);
-    const isFramed = this.#components.isFramed?.() ?? false;
-    if (known?.address === address && known.isFramed === isFramed) return known;
+    if (known?.address === address) return known;
     known?.close();
-    const { credentials, clock, onBroken, allowsPackedFrames = () => false } = this.#components;
-    const init = { node, lane, address, self: this.#self, isFramed };
+    const { credentials, clock, onBroken } = this.#components;
+    const init = { node, lane, address, self: this.#self };
     const link = new RaftLink(init, {
-      ...{ credentials, clock, allowsPackedFrames },
+      credentials,
+      clock,
       handshake: () => this.#handshakeFor(node),
       onOpen: (theirs) => this.#opened(theirs),
       onBroken: (error) => {
@@ -252,16 +228,16 @@ export class GrpcTransport implements RaftTransport {
   }
 
   /** @throws ApiError as `checkHandshake` does */
-  #greet(handshake: peerV1.Handshake | undefined, principal: Principal): Greeted {
+  #greet(handshake: peerV1.Handshake, principal: Principal): Greeted {
     checkHandshake(handshake, { self: this.#self, principal });
-    const node = handshake!.nodeId;
+    const node = handshake.nodeId;
     // The node has just started, or its network is back.
     if (!this.#streams.has(node)) this.#reconnect(node);
     return {
       node,
-      theirs: handshake!,
+      theirs: handshake,
       answer: this.#handshakeFor(node),
-      ended: this.#opened(handshake!),
+      ended: this.#opened(handshake),
       isHeard: false,
     };
   }
@@ -285,27 +261,5 @@ export class GrpcTransport implements RaftTransport {
     for (const lane of ['control', 'bulk']) this.#links.get(`${lane} ${node}`)?.notePeerStart(heartbeat.start);
     if (!this.#isClosed) this.#components.check?.heard(peer.theirs, heartbeat.generation);
     this.#heard?.(node, heartbeat);
-  }
-
-  async #serve(requests: Requests, { principal }: CallContext, responses: Responses): Promise<void> {
-    let peer: Greeted | undefined;
-    try {
-      for await (const { content } of requests) {
-        if (peer === undefined) {
-          peer = this.#greet(content?.$case === 'handshake' ? content.value : undefined, principal);
-          await responses.write({ handshake: peer.answer });
-        } else if (content?.$case === 'packet') {
-          this.#receive?.(decodePacket(content.value, peer.node));
-        } else if (content?.$case === 'heartbeat') {
-          this.#takeHeartbeat(peer, content.value);
-        } else {
-          throw new ApiError('INVALID_REQUEST', 'expected a packet or a heartbeat after the handshake', {
-            metadata: { field: 'content' },
-          });
-        }
-      }
-    } finally {
-      peer?.ended();
-    }
   }
 }

@@ -2,7 +2,7 @@ import { type Envelope, memberId } from '@commitlog/raft';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { FrameDecoder } from '../../src/peers/frame-decoder.js';
-import { frameOfHeartbeat, frameOfPacket } from '../../src/peers/json-frames.js';
+import { frameOfHeartbeat } from '../../src/peers/json-frames.js';
 import { FramePacker } from '../../src/peers/packed-frames.js';
 
 const header = { id: 1, from: memberId('a', '1'), to: memberId('b', '1'), term: 2 ** 53 - 1 };
@@ -28,8 +28,8 @@ const malformed = expect.objectContaining({ code: 'MALFORMED_MESSAGE' });
 /** Both ends of a connection from node `a`. */
 function connection() {
   const [packer, decoder] = [new FramePacker(), new FrameDecoder('a')];
-  const carry = (packet: readonly Envelope[], mayPack = true) => {
-    const frame = Buffer.concat(mayPack ? packer.pack(packet) : frameOfPacket(packet));
+  const carry = (packet: readonly Envelope[]) => {
+    const frame = Buffer.concat(packer.pack(packet));
     return { frame, hasJson: frame.includes('"kind"'), received: decoder.decode(frame) };
   };
   return { carry, decoder };
@@ -37,7 +37,7 @@ function connection() {
 
 it('gives each entry of a packet its own bytes', () => {
   const packet = [append(entry(1, 'one'), entry(2, '')), append(), append(entry(3, 'three'))];
-  expect(connection().carry(packet, false).received).toEqual(packet);
+  expect(connection().carry(packet).received).toEqual(packet);
 });
 
 it.each([
@@ -70,6 +70,14 @@ function frameOf(words: readonly number[], numbers: readonly number[], data: Buf
 }
 
 describe('packed frames', () => {
+  it('keep their slots across a heartbeat of the node', () => {
+    const { carry, decoder } = connection();
+    carry([next]);
+    const heartbeat = { start: 1, round: 1, heardStart: 0, heardRound: 0, left: [], isAnswer: false };
+    expect(decoder.decode(Buffer.concat(frameOfHeartbeat(heartbeat)))).toEqual(heartbeat);
+    expect(carry([accepted])).toMatchObject({ hasJson: false, received: [accepted] });
+  });
+
   it('name each group only once', () => {
     const { carry } = connection();
     const packet = [next, { ...accepted, group: 'h' }, accepted];
@@ -163,33 +171,5 @@ describe('packed frames', () => {
     const { carry, decoder } = connection();
     carry([next]);
     expect(() => decoder.decode(frameOf([1, numbers.length], numbers, data))).toThrow(malformed);
-  });
-});
-
-describe('short frames of the earlier release', () => {
-  const shortAppend = frameOf([0], [1, 1, term, 7, 3, 6], 'eight');
-  const shortAccepted = frameOf([0], [2, 1, term, 8, 2]);
-
-  it('have the group of the last message, also across a heartbeat of the node', () => {
-    const { carry, decoder } = connection();
-    carry([append(), next], false);
-    expect(decoder.decode(shortAppend)).toEqual([next]);
-    const heartbeat = { start: 1, round: 1, heardStart: 0, heardRound: 0, left: [], isAnswer: false };
-    expect(decoder.decode(Buffer.concat(frameOfHeartbeat(heartbeat)))).toEqual(heartbeat);
-    expect(decoder.decode(shortAccepted)).toEqual([accepted]);
-  });
-
-  it('are refused as the first frame, which would have no sender', () => {
-    expect(() => new FrameDecoder('a').decode(shortAppend)).toThrow(malformed);
-  });
-
-  it.each([
-    ['an unknown kind', Buffer.alloc(44)],
-    ['too few numbers', shortAppend.subarray(0, 51)],
-    ['bytes after an acknowledgement', Buffer.concat([shortAccepted, Buffer.alloc(1)])],
-  ])('are refused with %s', (_what, frame) => {
-    const { carry, decoder } = connection();
-    carry([next], false);
-    expect(() => decoder.decode(frame)).toThrow(malformed);
   });
 });

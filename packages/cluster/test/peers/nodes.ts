@@ -1,9 +1,9 @@
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { ApiServer, ChannelCredentials, ServerCredentials } from '@commitlog/api';
-import { peerProtocol, type peerV1, raftV1 } from '@commitlog/api/peer';
+import { peerProtocol, type peerV1 } from '@commitlog/api/peer';
 import { type Envelope, type Lane, memberId, type NodeHeartbeat, type RaftTransport } from '@commitlog/raft';
 import { nodeClock } from '@commitlog/runtime/node';
-import { GrpcTransport } from '../../src/peers/raft-transport.js';
+import { FramedTransport } from '../../src/peers/raft-transport.js';
 
 export function handshakeOf(nodeId: string, clusterId = 'c1'): peerV1.Handshake {
   const { min, max } = peerProtocol;
@@ -19,16 +19,13 @@ export function heartbeat(from: string, to: string, id: number, group = 'g'): En
 const markers = 'markers';
 
 interface NodeOptions {
-  readonly isFramed: boolean;
   readonly self?: peerV1.Handshake;
 }
 
 /** A node: a server, its transport, and the errors of its streams. */
 export class Node implements RaftTransport {
   readonly name: string;
-  readonly transport: GrpcTransport;
-  /** Whether it opens framed connections. It accepts both kinds. */
-  isFramed: boolean;
+  readonly transport: FramedTransport;
   /** The time that its transport reads. Default: the real time. */
   nowMs: number | undefined;
   readonly broken: { readonly node: string; readonly lane: Lane; readonly error: unknown }[] = [];
@@ -42,20 +39,13 @@ export class Node implements RaftTransport {
   #listener: ((packet: readonly Envelope[]) => void) | null = null;
   readonly #awaited = new Map<number, () => void>();
 
-  private constructor(
-    name: string,
-    addresses: Map<string, string>,
-    { self = handshakeOf(name), isFramed }: NodeOptions,
-  ) {
+  private constructor(name: string, addresses: Map<string, string>, { self = handshakeOf(name) }: NodeOptions) {
     this.name = name;
-    this.isFramed = isFramed;
-    this.transport = new GrpcTransport(
+    this.transport = new FramedTransport(
       { self },
       {
         addressOf: (node) => addresses.get(node),
         credentials: ChannelCredentials.createInsecure(),
-        isFramed: () => this.isFramed,
-        allowsPackedFrames: () => true,
         clock: { ...nodeClock, monotonicMs: () => this.nowMs ?? nodeClock.monotonicMs() },
         onBroken: (node, lane, error) => this.broken.push({ node, lane, error }),
       },
@@ -77,11 +67,10 @@ export class Node implements RaftTransport {
         onDefect: ({ error }) => void this.defects.push(error),
       },
     );
-    this.#server.serve(raftV1.RaftServiceDefinition, this.transport.handlers);
     this.#server.serveFrames((frames, principal) => this.transport.serveFrames(frames, principal));
   }
 
-  static async start(name: string, addresses: Map<string, string>, options: NodeOptions): Promise<Node> {
+  static async start(name: string, addresses: Map<string, string>, options: NodeOptions = {}): Promise<Node> {
     const node = new Node(name, addresses, options);
     await node.#server.start();
     addresses.set(name, node.address);
@@ -90,10 +79,6 @@ export class Node implements RaftTransport {
 
   get address(): string {
     return `127.0.0.1:${this.#server.port}`;
-  }
-
-  get grpcCalls(): number {
-    return this.#server.openCalls;
   }
 
   send(node: string, lane: Lane, packet: readonly Envelope[]): void {

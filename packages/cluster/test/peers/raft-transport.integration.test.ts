@@ -1,27 +1,20 @@
 import { setImmediate } from 'node:timers/promises';
 import { type ApiError, ApiServer, ServerCredentials } from '@commitlog/api';
-import { protocolNumbers, raftV1 } from '@commitlog/api/peer';
 import { type Envelope, memberId } from '@commitlog/raft';
 import { transportConformance } from '@commitlog/raft/conformance';
 import { describe, expect, it, onTestFinished, test, vi } from 'vitest';
 import { FrameDecoder } from '../../src/peers/frame-decoder.js';
-import { isPacked } from '../../src/peers/packed-frames.js';
 import { frameOfHandshake } from '../../src/peers/raft-stream.js';
 import { handshakeOf, heartbeat, Node, relayTo } from './nodes.js';
 
 /** Timeout for conditions on real sockets. */
 const patience = { timeout: 120_000 };
 
-const kinds = [
-  { kind: 'gRPC', isFramed: false },
-  { kind: 'frames', isFramed: true },
-];
-
-describe.each(kinds)('the transport over $kind', ({ isFramed }) => {
+describe('the transport', () => {
   let nodes: Node[] = [];
   const suite = transportConformance({
     pair: async () => {
-      const [a, b] = await pair(isFramed);
+      const [a, b] = await pair();
       nodes = [a, b];
       return {
         a,
@@ -39,12 +32,12 @@ describe.each(kinds)('the transport over $kind', ({ isFramed }) => {
   test.each(suite)('$name', ({ run }) => run());
 });
 
-describe.each(kinds)('a link to a peer over $kind', ({ isFramed }) => {
+describe('a link to a peer', () => {
   it('delivers packets again after the peer has restarted at another address', async () => {
-    const { addresses, a, b } = await started(isFramed);
+    const { addresses, a, b } = await started();
     await a.flush(b);
     await b.stop();
-    const again = await Node.start('b', addresses, { isFramed });
+    const again = await Node.start('b', addresses);
     onTestFinished(() => again.stop());
     const got = heardBy(again);
     await vi.waitFor(() => {
@@ -54,7 +47,7 @@ describe.each(kinds)('a link to a peer over $kind', ({ isFramed }) => {
   });
 
   it('sends a single packet at once, and those of busy turns together', async () => {
-    const { a, b } = await started(isFramed);
+    const { a, b } = await started();
     await a.flush(b);
     const got: number[][] = [];
     b.listen((packet) => got.push(packet.map(({ message }) => message.id)));
@@ -70,7 +63,7 @@ describe.each(kinds)('a link to a peer over $kind', ({ isFramed }) => {
   });
 
   it('delivers the heartbeats of a node', async () => {
-    const { a, b } = await started(isFramed);
+    const { a, b } = await started();
     const sent = { start: 2 ** 52, round: 1, heardStart: 0, heardRound: 7, left: ['orders é'], isAnswer: true };
     await vi.waitFor(() => {
       a.transport.sendHeartbeat('b', sent);
@@ -79,7 +72,7 @@ describe.each(kinds)('a link to a peer over $kind', ({ isFramed }) => {
   });
 
   it('reports a peer once all connections from and to it have closed', async () => {
-    const { a, b } = await started(isFramed);
+    const { a, b } = await started();
     await Promise.all([a.flush(b), b.flush(a)]);
     b.transport.close();
     await a.flush(b);
@@ -89,7 +82,7 @@ describe.each(kinds)('a link to a peer over $kind', ({ isFramed }) => {
   });
 
   it('connects again, and reports no peer, when all connections are reset', async () => {
-    const { addresses, a, b } = await started(isFramed);
+    const { addresses, a, b } = await started();
     const relays = await Promise.all([a, b].map(relayTo));
     onTestFinished(async () => {
       await Promise.all(relays.map((relay) => relay.stop()));
@@ -107,33 +100,33 @@ describe.each(kinds)('a link to a peer over $kind', ({ isFramed }) => {
   });
 
   it('replaces silent connections as soon as their peer has restarted', async () => {
-    const { addresses, a, b, relay } = await relayed(isFramed);
+    const { addresses, a, b, relay } = await relayed();
     relay.silence();
-    await beat(await anotherProcess('b', addresses, isFramed), a, 2);
+    await beat(await anotherProcess('b', addresses), a, 2);
     await expectDeliveryWithoutTimeout(a, b);
   });
 
   it('replaces connections whose peer lost power before its first heartbeat', async () => {
-    const { addresses, a, b, relay } = await behindRelay(isFramed);
+    const { addresses, a, b, relay } = await behindRelay();
     await a.flush(b);
     relay.silence();
     a.nowMs = 1000;
-    await beat(await anotherProcess('b', addresses, isFramed), a, 2);
+    await beat(await anotherProcess('b', addresses), a, 2);
     await expectDeliveryWithoutTimeout(a, b);
   });
 
   it('replaces connections whose peer lost power during their handshake', async () => {
-    const { addresses, a, b, relay } = await behindRelay(isFramed);
+    const { addresses, a, b, relay } = await behindRelay();
     relay.stall(2);
     a.transport.connect('b');
     await vi.waitFor(() => expect(relay.accepted()).toBe(2), patience);
     a.nowMs = 1000;
-    await beat(await anotherProcess('b', addresses, isFramed), a, 2);
+    await beat(await anotherProcess('b', addresses), a, 2);
     await expectDeliveryWithoutTimeout(a, b);
   });
 
   it('keeps connections that were opened just before the first heartbeat', async () => {
-    const { a, b, relay } = await behindRelay(isFramed);
+    const { a, b, relay } = await behindRelay();
     await a.flush(b);
     a.nowMs = 999;
     await beat(b, a, 1);
@@ -142,7 +135,7 @@ describe.each(kinds)('a link to a peer over $kind', ({ isFramed }) => {
   });
 
   it('replaces slow connections only once for each process of the peer', async () => {
-    const { addresses, a, b, relay } = await behindRelay(isFramed);
+    const { addresses, a, b, relay } = await behindRelay();
     relay.stall(4);
     a.transport.connect('b');
     await vi.waitFor(() => expect(relay.accepted()).toBe(2), patience);
@@ -151,15 +144,15 @@ describe.each(kinds)('a link to a peer over $kind', ({ isFramed }) => {
     await vi.waitFor(() => expect(relay.accepted()).toBe(4), patience);
     a.nowMs = 2000;
     // The same start id on a new stream.
-    const again = await anotherProcess('b', addresses, isFramed);
+    const again = await anotherProcess('b', addresses);
     await beat(again, a, 1);
     await again.flush(a);
     expect(relay.accepted()).toBe(4);
   });
 
   it('does not keep reconnecting while two processes use the name of a peer', async () => {
-    const { addresses, a, b, relay } = await relayed(isFramed);
-    const twin = await anotherProcess('b', addresses, isFramed);
+    const { addresses, a, b, relay } = await relayed();
+    const twin = await anotherProcess('b', addresses);
     for (let round = 0; round < 3; round += 1) {
       await beat(twin, a, 2);
       await a.flush(b);
@@ -169,7 +162,7 @@ describe.each(kinds)('a link to a peer over $kind', ({ isFramed }) => {
   });
 
   it('sends nothing to another node at its address, and reports why', async () => {
-    const { addresses, a, b } = await started(isFramed);
+    const { addresses, a, b } = await started();
     addresses.set('c', b.address);
     const got = heardBy(b);
     a.send('c', 'control', [heartbeat('a', 'c', 1)]);
@@ -181,8 +174,8 @@ describe.each(kinds)('a link to a peer over $kind', ({ isFramed }) => {
   });
 
   it('refuses a node of another cluster', async () => {
-    const { addresses, b } = await started(isFramed);
-    const stranger = await Node.start('s', addresses, { isFramed, self: handshakeOf('s', 'c2') });
+    const { addresses, b } = await started();
+    const stranger = await Node.start('s', addresses, { self: handshakeOf('s', 'c2') });
     onTestFinished(() => stranger.stop());
     const got = heardBy(b);
     stranger.send('b', 'bulk', [heartbeat('s', 'b', 1)]);
@@ -191,7 +184,7 @@ describe.each(kinds)('a link to a peer over $kind', ({ isFramed }) => {
   });
 
   it("ends the stream of a node that sends in another node's name, and drops its messages", async () => {
-    const { a, b } = await started(isFramed);
+    const { a, b } = await started();
     const got = heardBy(b);
     a.send('b', 'control', [heartbeat('c', 'b', 1)]);
     await vi.waitFor(() => expect(a.broken).toMatchObject([{ error: { code: 'PERMISSION_DENIED' } }]), patience);
@@ -200,7 +193,7 @@ describe.each(kinds)('a link to a peer over $kind', ({ isFramed }) => {
   });
 
   it('connects each lane once in advance, however often it is asked to', async () => {
-    const { addresses, a } = await started(isFramed);
+    const { addresses, a } = await started();
     const peer = await slowPeer();
     peer.answer();
     addresses.set('d', peer.address);
@@ -212,7 +205,7 @@ describe.each(kinds)('a link to a peer over $kind', ({ isFramed }) => {
   });
 
   it('limits the waiting packets for a slow peer, and drops the rest', async () => {
-    const { addresses, a } = await started(isFramed);
+    const { addresses, a } = await started();
     const slow = await slowPeer();
     addresses.set('d', slow.address);
     const data = new Uint8Array(2 ** 20);
@@ -226,7 +219,7 @@ describe.each(kinds)('a link to a peer over $kind', ({ isFramed }) => {
 });
 
 it('names the group again on a new connection, before it sends packed frames', async () => {
-  const { a, b, relay } = await relayed(true);
+  const { a, b, relay } = await relayed();
   const got = heardBy(b);
   const sent = [1, 2, 3, 4].map((id) => append('a', 'b', id, Buffer.from(`entry ${id}`)));
   const deliver = async (envelope: Envelope): Promise<void> => {
@@ -241,47 +234,14 @@ it('names the group again on a new connection, before it sends packed frames', a
   expect(got).toEqual(sent);
 });
 
-it('sends no packed frames to a node of an older release, which may run after its removal', async () => {
-  const frames: Buffer[] = [];
-  const server = new ApiServer(
-    { address: '127.0.0.1:0' },
-    { credentials: ServerCredentials.createInsecure(), security: 'insecure', onDefect: () => {} },
-  );
-  const older = { ...handshakeOf('d'), toNodeId: 'a', protocolMax: protocolNumbers.packedFrames - 1 };
-  server.serveFrames((connection) =>
-    connection.receive((frame) => {
-      if (frames.push(frame) === 1) connection.send(frameOfHandshake(older));
-    }),
-  );
-  await server.start();
-  onTestFinished(() => server.stop(0));
-  const { addresses, a } = await started(true);
-  addresses.set('d', `127.0.0.1:${server.port}`);
-  for (const id of [1, 2]) {
-    a.send('d', 'bulk', [append('a', 'd', id, Buffer.from('entry'))]);
-    await vi.waitFor(() => expect(frames).toHaveLength(1 + id), patience);
-  }
-  expect(frames.slice(1).map(isPacked)).toEqual([false, false]);
-});
-
-it('changes from gRPC to frames without reporting a peer as lost', async () => {
-  const { a, b } = await started(false);
-  await Promise.all([a.flush(b), b.flush(a)]);
-  a.isFramed = true;
-  b.isFramed = true;
-  await Promise.all([a.flush(b), b.flush(a)]);
-  await vi.waitFor(() => expect(a.grpcCalls + b.grpcCalls).toBe(0), patience);
-  expect([...a.lost, ...b.lost]).toEqual([]);
-});
-
-async function pair(isFramed: boolean): Promise<[Node, Node]> {
+async function pair(): Promise<[Node, Node]> {
   const addresses = new Map<string, string>();
-  return [await Node.start('a', addresses, { isFramed }), await Node.start('b', addresses, { isFramed })];
+  return [await Node.start('a', addresses), await Node.start('b', addresses)];
 }
 
-async function started(isFramed: boolean): Promise<{ addresses: Map<string, string>; a: Node; b: Node }> {
+async function started(): Promise<{ addresses: Map<string, string>; a: Node; b: Node }> {
   const addresses = new Map<string, string>();
-  const [a, b] = [await Node.start('a', addresses, { isFramed }), await Node.start('b', addresses, { isFramed })];
+  const [a, b] = [await Node.start('a', addresses), await Node.start('b', addresses)];
   onTestFinished(async () => {
     await Promise.all([a.stop(), b.stop()]);
   });
@@ -289,8 +249,8 @@ async function started(isFramed: boolean): Promise<{ addresses: Map<string, stri
 }
 
 /** Node `a` reaches `b` through a relay. Its clock stands at 0. */
-async function behindRelay(isFramed: boolean) {
-  const { addresses, a, b } = await started(isFramed);
+async function behindRelay() {
+  const { addresses, a, b } = await started();
   const relay = await relayTo(b);
   onTestFinished(() => relay.stop());
   addresses.set('b', relay.address);
@@ -299,8 +259,8 @@ async function behindRelay(isFramed: boolean) {
 }
 
 /** As `behindRelay`, but `a` is connected and has heard a heartbeat with the start id 1. */
-async function relayed(isFramed: boolean) {
-  const nodes = await behindRelay(isFramed);
+async function relayed() {
+  const nodes = await behindRelay();
   await nodes.a.flush(nodes.b);
   await beat(nodes.b, nodes.a, 1);
   return nodes;
@@ -319,8 +279,8 @@ async function expectDeliveryWithoutTimeout(from: Node, to: Node): Promise<void>
 }
 
 /** Starts a second sender with the name of a node. The address of that node stays the same. */
-async function anotherProcess(name: string, addresses: Map<string, string>, isFramed: boolean): Promise<Node> {
-  const node = await Node.start(name, new Map(addresses), { isFramed });
+async function anotherProcess(name: string, addresses: Map<string, string>): Promise<Node> {
+  const node = await Node.start(name, new Map(addresses));
   onTestFinished(() => node.stop());
   return node;
 }
@@ -355,23 +315,6 @@ async function slowPeer() {
     { address: '127.0.0.1:0' },
     { credentials: ServerCredentials.createInsecure(), security: 'insecure', onDefect: () => {} },
   );
-  server.serve(raftV1.RaftServiceDefinition, {
-    control: async (requests) => {
-      for await (const { content } of requests) if (content?.$case === 'handshake') seen.greeted += 1;
-    },
-    bulk: async (requests, _context, responses) => {
-      for await (const { content } of requests) {
-        if (content?.$case === 'handshake') {
-          seen.greeted += 1;
-          await told;
-          await responses.write({ handshake: { ...handshakeOf('d'), toNodeId: 'a' } });
-        } else if (content?.$case === 'packet') {
-          seen.packets += 1;
-          seen.lastId = content.value.messages[0]!.id;
-        }
-      }
-    },
-  });
   server.serveFrames(async (frames) => {
     let isGreeted = false;
     const decoder = new FrameDecoder('a');
