@@ -124,13 +124,6 @@ export function logsService(components: LogsServiceComponents): Handlers<typeof 
       return { found, allPartitions };
     },
 
-    async openPartitions(request, context) {
-      const { name, partitions, force: isForced } = request;
-      const wanted = { count: partitions, hash: 'crc32', settings: settingsOf(request) };
-      const { logs } = await logsOf(context).partitioned.open(name, wanted, { isForced });
-      return { logs: logs.map(described) };
-    },
-
     async createPartitionedLog(request, context) {
       const { name, partitions: count, hash, contentType, refusesOrdinaryLogs, force: isForced } = request;
       const wanted = { count, hash, contentType, refusesOrdinaryLogs, settings: settingsOf(request) };

@@ -117,7 +117,8 @@ describe('the service that manages logs', () => {
     const service = serviceWith(system.catalog);
     const request = { name: 'orders', partitions: 2, retention: undefined };
     const user = contextOf((log, actions = []) => log.startsWith('orders/') && actions.includes('produce'));
-    const open = (context: CallContext) => system.result(Promise.resolve(service.openPartitions(request, context)));
+    const open = (context: CallContext) =>
+      system.result(Promise.resolve(service.createPartitionedLog(request, context)));
     await expect(open(user)).rejects.toMatchObject({
       code: 'PERMISSION_DENIED',
       message: expect.stringMatching(/^"alice" may not admin on log "orders\/0": .*"orders\/\*"$/),
@@ -125,7 +126,7 @@ describe('the service that manages logs', () => {
     await open(contextOf());
     const { logs } = await open(user);
     expect(logs.map(({ log }) => log)).toEqual(['orders/0', 'orders/1']);
-    const stranger = service.openPartitions(
+    const stranger = service.createPartitionedLog(
       request,
       contextOf(() => false),
     );

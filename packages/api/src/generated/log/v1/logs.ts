@@ -284,17 +284,11 @@ export interface CreateLogRequest {
   force?:
     | boolean
     | undefined;
-  /**
-   * Makes it a compacted log. That cannot be turned off. Servers of earlier releases ignore this
-   * field: check the response.
-   */
+  /** Makes it a compacted log. That cannot be turned off. */
   compaction?:
     | Compaction
     | undefined;
-  /**
-   * Excludes `compaction`. Returns FAILED_PRECONDITION if a running node cannot use the bucket.
-   * Servers of earlier releases ignore this field: check the response.
-   */
+  /** Excludes `compaction`. Returns FAILED_PRECONDITION if a running node cannot use the bucket. */
   archive?: Archive | undefined;
 }
 
@@ -318,11 +312,11 @@ export interface ListLogsRequest {
   forkSources?:
     | boolean
     | undefined;
-  /** Adds `bytes` to each log. Servers of earlier releases ignore it. */
+  /** Adds `bytes` to each log. */
   sizes?:
     | boolean
     | undefined;
-  /** Asks for `has_hidden`. Servers of earlier releases ignore it. */
+  /** Asks for `has_hidden`. */
   reportsHidden?: boolean | undefined;
 }
 
@@ -539,25 +533,6 @@ export interface CompactLogResponse {
   blockedBy?: BlockingTransaction | undefined;
 }
 
-export interface OpenPartitionsRequest {
-  /** With the rules of log names. */
-  name: string;
-  /** Number of partitions: 1 to 1,024. */
-  partitions: number;
-  /** Settings of each log, as in CreateLogRequest. */
-  replicas?: number | undefined;
-  retention:
-    | Retention
-    | undefined;
-  /** As in CreateLogRequest. */
-  force?: boolean | undefined;
-}
-
-export interface OpenPartitionsResponse {
-  /** In the order of their numbers. */
-  logs: LogDescription[];
-}
-
 export interface CreatePartitionedLogRequest {
   /** With the rules of log names. */
   name: string;
@@ -585,8 +560,8 @@ export interface CreatePartitionedLogRequest {
 
 export interface CreatePartitionedLogResponse {
   /**
-   * Absent if the partitions are ordinary logs, with the hash `crc32`: they existed before, or
-   * some nodes run an earlier release. See AdoptPartitions.
+   * Absent if the partitions are ordinary logs, with the hash `crc32`: they existed before.
+   * See AdoptPartitions.
    */
   partitioned:
     | PartitionedLogDescription
@@ -734,7 +709,7 @@ export interface CreateTokenRequest {
   groups: string[];
   /**
    * The consumer groups that the token may administer, without any permission for the logs with
-   * these names: up to 32 names, and prefixes followed by `*`. Earlier releases ignore it.
+   * these names: up to 32 names, and prefixes followed by `*`.
    */
   adminGroups: string[];
 }
@@ -744,7 +719,7 @@ export interface CreateTokenResponse {
   token: string;
   /** In milliseconds since 1970-01-01T00:00:00Z. */
   expireTimeMs: bigint;
-  /** What the token is for, in the order of the request. Servers of earlier releases omit it. */
+  /** What the token is for, in the order of the request. */
   logs: string[];
 }
 
@@ -4593,166 +4568,6 @@ export const CompactLogResponse: MessageFns<CompactLogResponse> = {
   },
 };
 
-function createBaseOpenPartitionsRequest(): OpenPartitionsRequest {
-  return { name: "", partitions: 0, replicas: undefined, retention: undefined, force: undefined };
-}
-
-export const OpenPartitionsRequest: MessageFns<OpenPartitionsRequest> = {
-  encode(message: OpenPartitionsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if (message.name !== "") {
-      writer.uint32(82).string(message.name);
-    }
-    if (message.partitions !== 0) {
-      writer.uint32(88).uint32(message.partitions);
-    }
-    if (message.replicas !== undefined) {
-      writer.uint32(96).uint32(message.replicas);
-    }
-    if (message.retention !== undefined) {
-      Retention.encode(message.retention, writer.uint32(106).fork()).join();
-    }
-    if (message.force !== undefined) {
-      writer.uint32(112).bool(message.force);
-    }
-    return writer;
-  },
-
-  decode(input: BinaryReader | Uint8Array, length?: number): OpenPartitionsRequest {
-    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
-    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
-    if (previousRecursionDepth >= 100) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
-    }
-    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
-    try {
-      const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBaseOpenPartitionsRequest();
-      while (reader.pos < end) {
-        const tag = reader.uint32();
-        switch (tag >>> 3) {
-          case 10: {
-            if (tag !== 82) {
-              break;
-            }
-
-            message.name = reader.string();
-            continue;
-          }
-          case 11: {
-            if (tag !== 88) {
-              break;
-            }
-
-            message.partitions = reader.uint32();
-            continue;
-          }
-          case 12: {
-            if (tag !== 96) {
-              break;
-            }
-
-            message.replicas = reader.uint32();
-            continue;
-          }
-          case 13: {
-            if (tag !== 106) {
-              break;
-            }
-
-            message.retention = Retention.decode(reader, reader.uint32());
-            continue;
-          }
-          case 14: {
-            if (tag !== 112) {
-              break;
-            }
-
-            message.force = reader.bool();
-            continue;
-          }
-        }
-        if ((tag & 7) === 4 || tag === 0) {
-          break;
-        }
-        reader.skip(tag & 7);
-      }
-      return message;
-    } finally {
-      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
-    }
-  },
-
-  create<I extends Exact<DeepPartial<OpenPartitionsRequest>, I>>(base?: I): OpenPartitionsRequest {
-    return OpenPartitionsRequest.fromPartial(base ?? ({} as any));
-  },
-  fromPartial<I extends Exact<DeepPartial<OpenPartitionsRequest>, I>>(object: I): OpenPartitionsRequest {
-    const message = createBaseOpenPartitionsRequest();
-    message.name = object.name ?? "";
-    message.partitions = object.partitions ?? 0;
-    message.replicas = object.replicas ?? undefined;
-    message.retention = (object.retention !== undefined && object.retention !== null)
-      ? Retention.fromPartial(object.retention)
-      : undefined;
-    message.force = object.force ?? undefined;
-    return message;
-  },
-};
-
-function createBaseOpenPartitionsResponse(): OpenPartitionsResponse {
-  return { logs: [] };
-}
-
-export const OpenPartitionsResponse: MessageFns<OpenPartitionsResponse> = {
-  encode(message: OpenPartitionsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.logs) {
-      LogDescription.encode(v!, writer.uint32(82).fork()).join();
-    }
-    return writer;
-  },
-
-  decode(input: BinaryReader | Uint8Array, length?: number): OpenPartitionsResponse {
-    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
-    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
-    if (previousRecursionDepth >= 100) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
-    }
-    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
-    try {
-      const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBaseOpenPartitionsResponse();
-      while (reader.pos < end) {
-        const tag = reader.uint32();
-        switch (tag >>> 3) {
-          case 10: {
-            if (tag !== 82) {
-              break;
-            }
-
-            message.logs.push(LogDescription.decode(reader, reader.uint32()));
-            continue;
-          }
-        }
-        if ((tag & 7) === 4 || tag === 0) {
-          break;
-        }
-        reader.skip(tag & 7);
-      }
-      return message;
-    } finally {
-      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
-    }
-  },
-
-  create<I extends Exact<DeepPartial<OpenPartitionsResponse>, I>>(base?: I): OpenPartitionsResponse {
-    return OpenPartitionsResponse.fromPartial(base ?? ({} as any));
-  },
-  fromPartial<I extends Exact<DeepPartial<OpenPartitionsResponse>, I>>(object: I): OpenPartitionsResponse {
-    const message = createBaseOpenPartitionsResponse();
-    message.logs = object.logs?.map((e) => LogDescription.fromPartial(e)) || [];
-    return message;
-  },
-};
-
 function createBaseCreatePartitionedLogRequest(): CreatePartitionedLogRequest {
   return {
     name: "",
@@ -7942,22 +7757,6 @@ export const LogsDefinition = {
       requestType: FindKeyRequest as typeof FindKeyRequest,
       requestStream: false,
       responseType: FindKeyResponse as typeof FindKeyResponse,
-      responseStream: false,
-      options: {
-        _unknownFields: {
-          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
-        },
-      },
-    },
-    /**
-     * CreatePartitionedLog for clients that know only the hash `crc32`. Returns ALREADY_EXISTS for a
-     * log with another hash. Servers of earlier releases have only this method.
-     */
-    openPartitions: {
-      name: "OpenPartitions",
-      requestType: OpenPartitionsRequest as typeof OpenPartitionsRequest,
-      requestStream: false,
-      responseType: OpenPartitionsResponse as typeof OpenPartitionsResponse,
       responseStream: false,
       options: {
         _unknownFields: {
