@@ -72,8 +72,6 @@ export interface StandingInit {
   readonly outOfSync?: readonly string[];
   /** Number of logs whose nodes are up, but whose replicas no leader has reported on. */
   readonly unconfirmed?: number;
-  /** Running nodes whose release does not check its followers. */
-  readonly unchecked?: readonly string[];
   /** Running nodes on which some replicas fail repeatedly. */
   readonly failing?: readonly string[];
   /** Whether the leader refuses appends for lack of disk space. */
@@ -163,7 +161,6 @@ export function standingOf(init: StandingInit): Standing {
             ...impaired,
             ...atRisk,
             ...aboutAlarms(alarms),
-            ...aboutUnchecked(init),
             ...(init.isUpgradePending ? ['The upgrade waits for `commitlog cluster finalize`.'] : []),
           ].join(' '),
   };
@@ -191,11 +188,6 @@ function aboutReplication({ outOfSync = [], unconfirmed = 0 }: StandingInit): st
     ...(outOfSync.length > 0 ? [`Replicas on ${outOfSync.join(' and ')} are not in sync.`] : []),
     ...(unconfirmed > 0 ? [`No leader has confirmed the replicas of ${logs}.`] : []),
   ];
-}
-
-function aboutUnchecked({ unchecked = [], voters }: StandingInit): string[] {
-  if (unchecked.length === 0 || voters.length < 2) return [];
-  return [`Not checked: the earlier release on ${unchecked.join(', ')} does not report followers that fall behind.`];
 }
 
 function aboutFailing(nodes: readonly string[]): string[] {

@@ -44,10 +44,8 @@ export async function surveyCluster(
   answers.set(cluster.nodeId, answers.get(cluster.nodeId) ?? cluster);
   if (relay !== undefined) {
     const others = running.map(({ nodeId }) => nodeId).filter((node) => !answers.has(node));
-    for (const [node, answer] of await Promise.all(others.map(async (each) => [each, await relay(each)] as const))) {
-      // A server of an earlier release answers for itself. Then only gossip counts.
-      if (answer === undefined || answer.nodeId === node) answers.set(node, answer);
-    }
+    const relayed = await Promise.all(others.map(async (each) => [each, await relay(each)] as const));
+    for (const [node, answer] of relayed) answers.set(node, answer);
   }
   // Gossip needs seconds to notice that a node has stopped.
   const isSilent = (node: string): boolean => answers.has(node) && answers.get(node) === undefined;
@@ -67,11 +65,6 @@ export async function surveyCluster(
   );
   // A learner votes for other logs. The catalog learns only later that their replicas are lost.
   const wiped = learners.filter(({ isDataLost }) => isDataLost).map(({ nodeId }) => nodeId);
-  const unchecked = nodesWhere(({ checksReplication }) => checksReplication !== true);
-  // An earlier release shows only in this way that it is cut off.
-  const cutOff = nodesWhere(({ leaderId }) => leaderId === '' && cluster.leaderId !== '').filter(
-    (node) => unchecked.includes(node) && isMember(node),
-  );
   const standing = standingOf({
     ...{ voters, leaderId: cluster.leaderId, votersWanted: cluster.targetVoters, store: cluster.store, logs },
     removedId: members.find(({ nodeId, role }) => nodeId === cluster.nodeId && role === Role.REMOVED)?.nodeId,
@@ -81,12 +74,11 @@ export async function surveyCluster(
     catchingUp: [...new Set([...nodesWhere(({ isCatchingUp }) => isCatchingUp).filter(isMember), ...wiped])],
     failing: nodesWhere(({ unavailableReplicas }) => unavailableReplicas > 0),
     isRefusingAppends: nodesWhere(({ isRefusingAppends }) => isRefusingAppends).length > 0,
-    // The first release has neither a catalog nor the call.
+    // A new cluster has no catalog yet, and so no logs in it.
     areLogsUnknown: logs === undefined ? cluster.store !== undefined : logs.isOutdated,
     alarms,
-    outOfSync: [...new Set([...(logs?.outOfSync?.nodeIds ?? []), ...cutOff])],
+    outOfSync: logs?.outOfSync?.nodeIds ?? [],
     unconfirmed: logs?.unconfirmed ?? 0,
-    unchecked,
     isUpgradePending: cluster.pendingUpgrade !== undefined,
   });
   return { standing, alarms, answers };

@@ -13,7 +13,6 @@ const members = ['n1', 'n2', 'n3', 'n4'].map((nodeId) =>
 );
 const cluster = GetClusterStatusResponse.fromPartial({
   ...{ nodeId: 'n1', leaderId: 'n1', targetVoters: 3 },
-  checksReplication: true,
   store: { leaderId: 'n1', voters: 3, votersUp: 3 },
 });
 const alarm = { kind: 'test', message: 'Look at it.', isWarning: false };
@@ -27,7 +26,6 @@ it.each([
   { isWell: false, says: 'n4 must catch up.', logs: {}, n4: { isCatchingUp: true } },
   { isWell: false, says: 'Alarm of n4: Look at it.', logs: {}, n4: { alarms: [alarm] } },
   { isWell: true, says: 'Warning of n4: Look at it.', logs: {}, n4: { alarms: [{ ...alarm, isWarning: true }] } },
-  { isWell: true, says: 'Not checked: the earlier release on n4 ', logs: {}, n4: { checksReplication: undefined } },
 ])('says "$says"', async ({ isWell, says, logs, n4 }) => {
   const answers = { cluster, members, logs: logs && GetLogsHealthResponse.fromPartial(logs) };
   const { standing } = await surveyCluster(answers, async ({ nodeId }) =>
@@ -57,8 +55,6 @@ it.each([
   { isWell: false, says: 'Alarm of n4', n4: { nodeId: 'n4', alarms: [alarm] } },
   { isWell: false, says: 'n4 must catch up.', n4: { nodeId: 'n4', isCatchingUp: true } },
   { isWell: false, says: 'n4 does not answer.', n4: undefined },
-  // A server of an earlier release answers for itself.
-  { isWell: true, says: 'All 3 voters are up', n4: { nodeId: 'n1', alarms: [alarm] } },
 ])('says "$says" if nodes can only be asked through another one', async ({ isWell, says, n4 }) => {
   const logs = GetLogsHealthResponse.fromPartial({});
   const relay = async (nodeId: string) => (nodeId === 'n4' ? n4 && { ...cluster, ...n4 } : { ...cluster, nodeId });
@@ -83,7 +79,6 @@ it.each([
   { says: 'No leader has confirmed the replicas of 2 logs.', logs: { unconfirmed: 2 }, n3: {} },
   { says: 'Alarm of n3', logs: {}, n3: { alarms: [{ ...alarm, kind: 'no-link' }] } },
   { says: 'Alarm of n3', logs: {}, n3: { alarms: [{ ...alarm, kind: 'out-of-sync' }] } },
-  { says: 'n3 are not in sync. Not checked', logs: {}, n3: { checksReplication: undefined, leaderId: '' } },
 ])('lets no node fail, and says "$says"', async ({ says, logs, n3 }) => {
   const answers = { cluster, members, logs: { ...GetLogsHealthResponse.fromPartial({}), ...logs } };
   const { standing } = await surveyCluster(answers, async ({ nodeId }) =>

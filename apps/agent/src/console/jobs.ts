@@ -1,4 +1,4 @@
-import { ApiError, type groupsV1 } from '@commitlog/api';
+import type { groupsV1 } from '@commitlog/api';
 import type { ActionResults, GroupAnswer, ShownJob } from '@commitlog/console';
 import { bufferOf } from '@commitlog/runtime';
 import { requireLog } from './cursors.js';
@@ -18,17 +18,9 @@ export async function jobsOf(
   if (!logs.some(({ waitingLanes = 0, replayEnds }) => waitingLanes > 0 || replayEnds.length > 0)) return {};
   const { parameters, services, context } = request;
   const { group = '', after = '' } = parameters;
-  try {
-    const { jobs, next } = await services.groupsService.listJobs(
-      { group, logs: [], after, limit: shownJobsMax },
-      context,
-    );
-    return { jobs: jobs.map((job) => shownJob(job, request)), hasMoreJobs: next !== '' };
-  } catch (error) {
-    // The coordinator runs an earlier release.
-    if (error instanceof ApiError && error.code === 'UNIMPLEMENTED') return {};
-    throw error;
-  }
+  const wanted = { group, logs: [], after, limit: shownJobsMax };
+  const { jobs, next } = await services.groupsService.listJobs(wanted, context);
+  return { jobs: jobs.map((job) => shownJob(job, request)), hasMoreJobs: next !== '' };
 }
 
 export async function retryJob(request: ConsoleRequest): Promise<ActionResults['retry-job']> {

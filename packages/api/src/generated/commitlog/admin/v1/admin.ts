@@ -32,10 +32,7 @@ export enum Health {
 }
 
 export interface GetClusterStatusRequest {
-  /**
-   * The node that should answer, for a client that cannot reach it. Default: this server. If
-   * either runs an earlier release, this server answers: see `node_id` in the response.
-   */
+  /** The node that should answer, for a client that cannot reach it. Default: this server. */
   nodeId?: string | undefined;
 }
 
@@ -120,7 +117,7 @@ export interface GetClusterStatusResponse {
   ledLogs?:
     | number
     | undefined;
-  /** Whether this node has the alarms `no-link` and `out-of-sync`. Earlier releases do not. */
+  /** Always true. Without it, the status of release 0.5.0 says that this node was not checked. */
   checksReplication?:
     | boolean
     | undefined;
@@ -203,8 +200,7 @@ export interface RemoveMemberRequest {
   nodeId: string;
   /**
    * Also removes a running node that has the only copy of a log, or that a log needs because
-   * another replica is not in sync. Otherwise the call fails with FAILED_PRECONDITION. Earlier
-   * releases always remove it.
+   * another replica is not in sync. Otherwise the call fails with FAILED_PRECONDITION.
    */
   force?: boolean | undefined;
 }
@@ -234,14 +230,11 @@ export interface DrainNodeResponse {
   logsLeft: number;
   /** Number of these logs that cannot move: no other node is free, or most of their nodes are down. */
   logsStuck: number;
-  /**
-   * Whether the node is drained: another call may have ended it. Absent in answers of earlier
-   * releases, which also drain the node in a dry run.
-   */
+  /** Whether the node is drained: another call may have ended it. */
   isDraining?:
     | boolean
     | undefined;
-  /** Number of logs whose records only this node has. Absent in answers of earlier releases. */
+  /** Number of logs whose records only this node has. */
   onlyCopies?: number | undefined;
 }
 
@@ -362,7 +355,7 @@ export interface GetLogInfoResponse {
   lastAppendTimeMs?:
     | bigint
     | undefined;
-  /** The id of the log, for TrimLog. Absent for `default`, and from servers of earlier releases. */
+  /** The id of the log, for TrimLog. Absent for `default`. */
   logId?:
     | string
     | undefined;
