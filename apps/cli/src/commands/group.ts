@@ -93,7 +93,7 @@ export function groupCommands(parent: Command, invocation: Invocation): void {
       'after',
       `
 Dead letters are the records that a group could not process. Only this group gets them again, and they are pending until it has
-processed them. If its workers run an earlier release, they are appended as with --to-source. The dead letters stay in their log, and
+processed them. If it is read with a cursor, they are appended as with --to-source. The dead letters stay in their log, and
 the group NAME.replay stores which ones are done.
 
 Example:

@@ -15,7 +15,7 @@ let cluster: TestCluster;
 let client: Commitlog<string>;
 const patience = { timeout: 60_000 };
 /** Groups whose members act as those of an earlier release, or never save a cursor. */
-const [older, forgetful] = [new Set<string>(), new Set<string>()];
+const [withoutReplays, forgetful] = [new Set<string>(), new Set<string>()];
 
 beforeAll(async () => {
   cluster = await createTestCluster({ nodes: 1 });
@@ -23,7 +23,7 @@ beforeAll(async () => {
   const sync = Reflect.get(ConnectedWorld.prototype, 'sync');
   vi.spyOn(ConnectedWorld.prototype, 'sync').mockImplementation(function (this: ConnectedWorld, request, ...rest) {
     for (const member of request.members) {
-      if (older.has(member.group)) member.takesReplays = undefined;
+      if (withoutReplays.has(member.group)) member.takesReplays = undefined;
       if (forgetful.has(member.group)) for (const held of member.held) held.cursor = undefined;
     }
     return sync.call(this, request, ...rest);
@@ -178,14 +178,14 @@ test.concurrent('a replay takes turns with the handlers of a busy log', async ()
   expect(runningMax).toBe(1);
 });
 
-test.concurrent('appends the letters of older members to the source, and names the other groups', async () => {
-  older.add('bill');
+test.concurrent('appends to the source if members take no replays, and names the other groups', async () => {
+  withoutReplays.add('bill');
   await fail('orders', ['bill', 'mail'], 'bad');
-  const warnings = [expect.stringMatching(/members of "bill" run an earlier release.*: "mail"$/)];
+  const warnings = [expect.stringMatching(/members of "bill" cannot take a replay.*: "mail"$/)];
   expect(await replay('bill')).toMatchObject([{ replayed: 1, toSource: true, warnings }]);
   expect(await valuesOf('orders')).toEqual(['bad', 'bad']);
   expect(await pendingOf('bill')).toBe(0);
-  older.delete('bill');
+  withoutReplays.delete('bill');
   await fail('orders', ['bill'], 'good');
   expect(await replay('bill')).toMatchObject([{ replayed: 1, toSource: false }]);
 });

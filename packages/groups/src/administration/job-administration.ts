@@ -188,10 +188,10 @@ function requireNativeGroup({ name, kafka, record }: Group): void {
 
 /** @throws ApiError `FAILED_PRECONDITION`, `RESOURCE_EXHAUSTED` unless a log can take a note */
 function requireNotes({ log, group }: JobLog, nowMs: number): void {
-  const earlier = group.members(nowMs).find(({ logs, report }) => logs.has(log.id) && report?.takesNotes === false);
-  if (earlier !== undefined) {
+  const unable = group.members(nowMs).find(({ logs, report }) => logs.has(log.id) && report?.takesNotes === false);
+  if (unable !== undefined) {
     throw unsupported(
-      `the member ${shown(earlier.report!.host)} has "${log.name}", and runs an earlier release: upgrade its SDK`,
+      `the member ${shown(unable.report!.host)} has "${log.name}", and cannot retry or skip single jobs: use a worker that calls run()`,
     );
   }
   // The other half is for handovers.

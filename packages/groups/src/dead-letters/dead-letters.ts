@@ -181,7 +181,7 @@ export class DeadLetters {
       for (const key of entries.map((entry) => parseGroupKey(entry.key))) {
         const source = key.kind === 'cursor' ? ledLog(key.log) : undefined;
         if (key.kind !== 'cursor' || source === undefined) continue;
-        // This saves decoding most logs. Earlier releases have linked dead letters only by name.
+        // This saves decoding most logs. Those stored by earlier releases link letters by name.
         if (source.isUnlinked && (await store.get(keys.name(lettersNameOf(source.name)), ownCopy)) === undefined)
           continue;
         const logs = bySource.get(key.log) ?? (await catalog.findDeadLetters(key.log));

@@ -103,7 +103,7 @@ export class Replay {
     const isOverwriting = isToSource && (await catalog.find(source.name))?.log.settings.compaction !== undefined;
     const effect = `"${source.name}" is compacted, so appended dead letters replace newer values, and bring deleted keys back`;
     if (isOverwriting && !wantsSource && knownEnd === undefined) {
-      const warning = `${effect}. They stay pending: start a consumer of "${group}" with this release and replay again, or use --to-source`;
+      const warning = `${effect}. They stay pending: start a consumer of "${group}" and replay again, or use --to-source`;
       return { ...nothing, warnings: [warning] };
     }
     const skipped = BigInt(Math.max(Math.min(startOffset, end) - progress.givenEnd, 0));
@@ -206,7 +206,7 @@ export class Replay {
     const known = others.filter((name) => access.has(this.#caller.principal, ['join', 'admin'], name, 'group'));
     const names = known.slice(0, namedMax).map((name) => `"${name}"`);
     if (names.length < others.length) names.push(`${others.length - names.length} not named here`);
-    const reason = isWanted ? '' : `, because members of "${group}" run an earlier release`;
+    const reason = isWanted ? '' : `, because members of "${group}" cannot take a replay`;
     const effect = others.length === 0 ? '' : `. Other groups get them again, too: ${names.join(', ')}`;
     return [`the dead letters were appended to "${source.name}"${reason}${effect}`];
   }

@@ -49,8 +49,7 @@ export class ReplayMembers {
     const replay = find(replayGroupOf(group.name));
     const held = report.held.flatMap((each): HeldReport[] => {
       const log = lettersIdOf(each.log);
-      // Members of earlier releases count the letters of other groups, which are no loss.
-      return log === undefined ? [] : [{ ...each, log, skipped: 0 }];
+      return log === undefined ? [] : [{ ...each, log }];
     });
     const bySource = new Map(held.map((each) => [this.#with.index.get(each.log)?.deadLettersOf, each]));
     const own = report.held
@@ -61,7 +60,7 @@ export class ReplayMembers {
     const selection = this.#selectionOf(group, report.id, replay.reportOf(report.id)?.selection);
     const isLeaving = report.isLeaving || selection.logs.size === 0;
     const endedJobs = report.endedJobs?.map((job) => ({ ...job, log: lettersIdOf(job.log) ?? '' }));
-    // Members of earlier releases cannot read the letters of a lane again.
+    // A member that takes no notes cannot read the letters of a lane again.
     const progressFormat = report.takesNotes ? report.progressFormat : undefined;
     const changes = {
       selection,

@@ -11,7 +11,7 @@ export interface RecoveryReport {
   readonly isOver: boolean;
 }
 
-/** Members of earlier releases never report a recovery, so their losses add up. */
+/** Reads with a cursor never report a recovery, so their losses add up. */
 const lossesMax = 100;
 
 /** The share after its owner has released the log. Its last attempt does not count. */
@@ -51,7 +51,7 @@ function deathsOf({ crashes, cursor }: StoredShare): StoredCrashes['deaths'] {
   return crashes?.deaths !== undefined && crashes.deaths.offset >= cursor ? crashes.deaths : undefined;
 }
 
-/** A coordinator of an earlier release keeps the attempt when it gives the log to another owner. */
+/** Shares stored by earlier releases may still have the attempt of a former owner. */
 function attemptOf({ crashes, epoch }: StoredShare): StoredCrashes['attempt'] {
   return crashes?.attempt?.epoch === epoch ? crashes.attempt : undefined;
 }

@@ -90,7 +90,7 @@ test('refuses a job that does not wait', async () => {
 });
 
 test.each([
-  [{ takesNotes: false }, 'upgrade its SDK'],
+  [{ takesNotes: false }, 'cannot retry or skip single jobs'],
   [{ hasShares: false }, '`commitlog cluster finalize`'],
   [{ progressFormat: 'key-or-record/1' }, '`commitlog cluster finalize`'],
 ])('lists jobs, but refuses decisions with %o', async (release, message) => {
