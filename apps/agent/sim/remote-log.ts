@@ -105,6 +105,8 @@ export async function appendOne(
   return result.value;
 }
 
+const visitor = { subject: 'client', may: () => true, mayUse: () => true, done() {} };
+
 /** Appends a request as the HTTP gateway does. */
 async function post({ name, posted }: RemoteLogInit, batch: Buffer, node: SimulatedNode): Promise<RequestResult> {
   const { producer, streamSequence, close = false } = changeOf(batch)!;
@@ -114,7 +116,7 @@ async function post({ name, posted }: RemoteLogInit, batch: Buffer, node: Simula
   posted.add(append.streamSequence);
   const answer = await node.ask(
     (service, signal) =>
-      service.node.streams.append(name, append, { subject: 'client', signal }).catch((error: unknown) => {
+      service.node.streams.append(name, append, { subject: 'client', signal, visitor }).catch((error: unknown) => {
         throw signal.reason ?? error;
       }),
     (error) => error instanceof StreamError,

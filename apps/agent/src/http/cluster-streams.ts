@@ -45,7 +45,7 @@ export class ClusterStreams implements StreamStore {
 
   create(name: string, given: NewStream, caller: Caller): Promise<CreatedStream> {
     return withStreamErrors(async () => {
-      const session = this.#sessionOf(caller, [name, given.fork?.source ?? name]);
+      const session = this.#sessionOf(caller);
       const { stream, values } = await wantedStream(given, session);
       const content = { records: values.map((value) => ({ value, key: given.key })), close: given.isClosed === true };
       const { log, bounds, isNew } = await session.streams.create(name, stream, content, (found) =>
@@ -61,7 +61,7 @@ export class ClusterStreams implements StreamStore {
 
   describe(name: string, caller: Caller): Promise<StreamState> {
     return withStreamErrors(async () => {
-      const { streams } = this.#sessionOf(caller, [name]);
+      const { streams } = this.#sessionOf(caller);
       const entry = await streams.find(name, { isCurrent: true });
       return stateOf(entry.log, await streams.bounds(entry), this.#with.clusterId);
     });
@@ -81,7 +81,7 @@ export class ClusterStreams implements StreamStore {
     };
     return withStreamErrors(async () => {
       try {
-        return await this.#sessionOf(caller, [name]).streams.append(name, request);
+        return await this.#sessionOf(caller).streams.append(name, request);
       } catch (error) {
         const grown = growthIn(error);
         if (grown !== undefined) {
@@ -102,7 +102,7 @@ export class ClusterStreams implements StreamStore {
   ): Promise<Partitions | undefined> {
     return withStreamErrors(async () => {
       if (!isLogName(name)) return undefined;
-      const log = await this.#sessionOf(caller, [name]).streams.findPartitioned(name, { isCurrent });
+      const log = await this.#sessionOf(caller).streams.findPartitioned(name, { isCurrent });
       return (
         log && {
           first: partitionName(name, 0),
@@ -119,7 +119,7 @@ export class ClusterStreams implements StreamStore {
 
   delete(name: string, caller: Caller): Promise<void> {
     return withStreamErrors(async () => {
-      const { streams, logs } = this.#sessionOf(caller, [name]);
+      const { streams, logs } = this.#sessionOf(caller);
       await streams.find(name, { isCurrent: true });
       await logs.delete(name);
     });
@@ -128,7 +128,7 @@ export class ClusterStreams implements StreamStore {
   read(name: string, request: Read, caller: Caller): Promise<Page> {
     return withStreamErrors(async () => {
       const { from, bytesMax } = request;
-      const session = this.#sessionOf(caller, [name]);
+      const session = this.#sessionOf(caller);
       const { streams } = session;
       const known = await streams.find(name, { isCurrent: false });
       streams.use(known.log);
@@ -169,7 +169,7 @@ export class ClusterStreams implements StreamStore {
   }
 
   async *follow(name: string, request: Follow, caller: Caller): AsyncGenerator<Page, void, undefined> {
-    const session = this.#sessionOf(caller, [name], Number.POSITIVE_INFINITY);
+    const session = this.#sessionOf(caller, Number.POSITIVE_INFINITY);
     const entry = await withStreamErrors(() => session.streams.find(name, { isCurrent: false }));
     const release = session.streams.hold(entry.log);
     try {
@@ -189,9 +189,9 @@ export class ClusterStreams implements StreamStore {
     return after !== undefined && after.id === settingsOf(log, this.#with.clusterId).id ? after.lineage : undefined;
   }
 
-  #sessionOf(caller: Caller, logs: string[], timeoutMs: number = requestMsMax): Session {
+  #sessionOf(caller: Caller, timeoutMs: number = requestMsMax): Session {
     const { broker, clock } = this.#with;
-    return broker.session(httpCaller(caller, clock.wallMs() + timeoutMs, logs));
+    return broker.session(httpCaller(caller, clock.wallMs() + timeoutMs));
   }
 }
 

@@ -29,9 +29,9 @@ export interface HttpVisitor extends Visitor {
   readonly tokenLacks?: NonNullable<Caller['tokenLacks']>;
 }
 
-/** @param named the logs of the call. A program that embeds the node has checked them itself */
-export function httpCaller({ subject, signal, visitor }: HttpCaller, deadlineMs: number, named: string[] = []): Caller {
-  const { mayUse = (log: string) => named.includes(log), tokenLacks } = (visitor ?? {}) as Partial<HttpVisitor>;
+/** The caller of the broker for a request that {@link HttpAccess} has admitted. */
+export function httpCaller({ subject, signal, visitor }: HttpCaller, deadlineMs: number): Caller {
+  const { mayUse, tokenLacks } = visitor as HttpVisitor;
   return { principal: { kind: 'client', subject }, mayUse, tokenLacks, signal, deadlineMs, timesForwarded: 0 };
 }
 

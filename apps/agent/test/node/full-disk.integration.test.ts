@@ -75,7 +75,8 @@ it('puts a new small log into a shared group whose nodes have space', async () =
 
 it('serves new records to HTTP clients of the node with the full disk', async () => {
   const { streams } = cluster.agents.get('n2')!.node;
-  const caller = { subject: 'ann', signal: new AbortController().signal };
+  const visitor = { subject: 'ann', may: () => true, mayUse: () => true, done() {} };
+  const caller = { subject: 'ann', signal: new AbortController().signal, visitor };
   const live = streams.follow('growing', { from: 1, bytesMax: 100 }, caller)[Symbol.asyncIterator]();
   const next = live.next();
   await append('growing');
