@@ -52,9 +52,22 @@ interface QueuedBatch {
   answer: PartitionAnswer | undefined;
 }
 
+/** What holds for all batches of a request. */
+interface RequestRules extends Pick<FromKafkaOptions, 'quota' | 'allowsTransactional'> {
+  /**
+   * One of its topics is unknown. kafkajs then repeats the whole request until it gives up, so a
+   * batch without a sequence would be stored each time.
+   */
+  readonly mayBeRepeated: boolean;
+}
+
 /** Bounds for the timeout of a request. Some clients send 0 or −1. */
 const timeoutMs = { min: 1000, max: 120_000 };
 const timedOut = new KafkaError('REQUEST_TIMED_OUT', 'no quorum has answered in time: the batch may be in the log');
+const withUnknownTopic = new KafkaError(
+  'NOT_LEADER_OR_FOLLOWER',
+  'another topic of this request is unknown: send the batch again without it',
+);
 
 /** Appends the batches of one connection. Every value of `acks` waits for the sync of a quorum. */
 export function produceHandlers(client: KafkaClient, components: ProduceComponents): Handlers {
@@ -134,9 +147,13 @@ class ProduceRequests {
   }
 
   /** The batches reach the session in one synchronous loop, so that it can send them together. */
-  async #queue({ topicData, transactionalId }: RequestOf<'Produce'>, context: RequestContext): Promise<Queued> {
-    const conversion = { quota: context.quota, allowsTransactional: Boolean(transactionalId) };
+  async #queue({ topicData, transactionalId, acks }: RequestOf<'Produce'>, context: RequestContext): Promise<Queued> {
     const found = await this.#client.topics.findEach(topicData.map(({ name }) => name));
+    const rules: RequestRules = {
+      quota: context.quota,
+      allowsTransactional: Boolean(transactionalId),
+      mayBeRepeated: acks !== 0 && found.values().some(isUnknownTopic),
+    };
     const pace = new Pace({ clock: this.#with.clock, signal: this.#client.caller.signal });
     const appends = new RunningAppends();
     // After a timeout, the batches may still be in memory.
@@ -153,7 +170,7 @@ class ProduceRequests {
           // A new string would be hashed again for each batch.
           const partition = logs.length > 1 && index in logs ? logs[index]! : `${name}/${index}`;
           const batch: QueuedBatch = { index, partition, log: undefined, admitted: undefined, answer: undefined };
-          appends.add(this.#append(batch, topic, records, conversion));
+          appends.add(this.#append(batch, topic, records, rules));
           batches.push(batch);
         }
         topics.push({ name, batches });
@@ -180,7 +197,7 @@ class ProduceRequests {
     queued: QueuedBatch,
     topic: Topic | KafkaError,
     records: PartitionRequest['records'],
-    { quota, allowsTransactional }: Pick<FromKafkaOptions, 'quota' | 'allowsTransactional'>,
+    { quota, allowsTransactional, mayBeRepeated }: RequestRules,
   ): Promise<void> {
     const { session } = this.#client;
     const { index } = queued;
@@ -194,6 +211,7 @@ class ProduceRequests {
       const log = logOf(topic, index);
       // Before the conversion, which may decompress.
       session.require('produce', log);
+      if (mayBeRepeated && number === undefined) throw withUnknownTopic;
       const { batchBytesMax = Number.POSITIVE_INFINITY, usesLogAppendTime } = recordRulesOf(topic.settings);
       if (records !== null && records.length > batchBytesMax) {
         const message = `expected a batch of at most ${batchBytesMax} bytes, found ${records.length}: raise max.message.bytes of "${topic.name}"`;
@@ -221,6 +239,10 @@ class ProduceRequests {
       queued.answer = { index, ...error.fields, recordErrors, logStartOffset: info?.startOffset };
     }
   }
+}
+
+function isUnknownTopic(topic: Topic | KafkaError): boolean {
+  return topic instanceof KafkaError && topic.code === 'UNKNOWN_TOPIC_OR_PARTITION';
 }
 
 function fail(batch: QueuedBatch, error: KafkaError): void {

@@ -215,3 +215,31 @@ it('refuses a batch for a deleted partition with an error that clients do not re
   await expect(producer.send({ topic: 'holed', messages })).rejects.toMatchObject({ type: 'POLICY_VIOLATION' });
   await expect.poll(() => endOf(0), { timeout: 30_000 }).toBe(2);
 });
+
+/** Creates logs until two have the same leader, so that a client puts them into one request. */
+async function logsOfOneLeader(): Promise<{ kept: string; gone: string; leader: string }> {
+  const byLeader = new Map<string, string>();
+  for (;;) {
+    const gone = `paired-${byLeader.size}`;
+    const { leader } = await singleLog(gone);
+    const kept = byLeader.get(leader);
+    if (kept !== undefined) return { kept, gone, leader };
+    byLeader.set(leader, gone);
+  }
+}
+
+it('stores no part of a request that a client repeats because of a deleted topic', async () => {
+  const { kept, gone, leader } = await logsOfOneLeader();
+  const session = sessionOn(agents[0]!);
+  const settings = { allowAutoTopicCreation: false, retry: { retries: 2 } };
+  const producer = await connected(kafkajs(cluster.kafkaBrokers).producer(settings));
+  const topicMessages = [kept, gone].map((topic) => ({ topic, messages: [{ value: 'tea' }] }));
+  await producer.sendBatch({ topicMessages });
+  await session.logs.delete(gone);
+  const wire = await wireTo(leader);
+  const listed = async () => (await wire.metadata(null)).topics.map(({ name }) => name);
+  await expect.poll(listed, { timeout: 30_000 }).not.toContain(gone);
+
+  await expect(producer.sendBatch({ topicMessages })).rejects.toThrow('does not host this topic');
+  expect(await session.bounds({ log: kept })).toMatchObject({ endOffset: 2 });
+});
