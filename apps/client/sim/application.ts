@@ -56,7 +56,7 @@ export class Application {
       onBegun: (member, { logId }, sought) => history.lanesOf(logId)?.begun(member, this.#order, sought),
       world: client,
       syncs: new GroupSyncs(client),
-      turns: new ReadTurns(client.clock),
+      turns: new ReadTurns(client.clock, 64),
     };
     const { random, plan, isHealed } = world;
     const differs = (): boolean => plan.otherFormatRate > 0 && !isHealed && random.chance(plan.otherFormatRate);

@@ -32,8 +32,8 @@ export function namesPartitions(error: unknown): boolean {
 }
 
 /** Whether a gRPC server does not know the method. An HTTP server causes the same code. */
-export function lacksMethod(error: unknown): boolean {
-  return error instanceof ApiError && error.code === 'UNIMPLEMENTED' && !('http_status' in error.metadata);
+function lacksMethod({ code, metadata }: ApiError): boolean {
+  return code === 'UNIMPLEMENTED' && !('http_status' in metadata);
 }
 
 /** Ends a denial for a partition. A server must not reveal that the log is one. */

@@ -1,14 +1,19 @@
 import {
+  ApiError,
   ApiServer,
   type Handlers,
   logV1,
+  manyLogsV1,
   type Outgoing,
   ServerCredentials,
   type ServiceDefinition,
+  toStatus,
 } from '@commitlog/api';
 import { encodeBatch, stampBatch } from '@commitlog/record';
 
-type Read = (request: logV1.ReadRequest, signal: AbortSignal, responses: Outgoing<logV1.ReadResponse>) => Promise<void>;
+type Responses = Pick<Outgoing<logV1.ReadResponse>, 'write'>;
+type Read = (request: logV1.ReadRequest, signal: AbortSignal, responses: Responses) => Promise<void>;
+type ReadMany = Handlers<typeof manyLogsV1.ManyLogsDefinition>['readMany'];
 
 export function newServer(port = 0): ApiServer {
   const credentials = ServerCredentials.createInsecure();
@@ -24,6 +29,39 @@ export function serveOnly<S extends ServiceDefinition>(server: ApiServer, of: S,
   server.serve(of, { ...Object.fromEntries(failing), ...handlers });
 }
 
+/** Serves each read of a shared call with `read`. Writes wait until the client accepts them. */
+export function readManyOf(read: Read): ReadMany {
+  return async (requests, context, responses) => {
+    const reads = new Map<bigint, { accepted: number; readonly abort: AbortController; wake(): void }>();
+    const serve = async (number: bigint, request: logV1.ReadRequest): Promise<void> => {
+      const open = { accepted: 1, abort: new AbortController(), wake() {} };
+      reads.set(number, open);
+      const signal = AbortSignal.any([context.signal, open.abort.signal]);
+      signal.addEventListener('abort', () => open.wake());
+      const write = async (value: logV1.ReadResponse): Promise<void> => {
+        while (open.accepted === 0 && !signal.aborted) await new Promise<void>((resolve) => (open.wake = resolve));
+        signal.throwIfAborted();
+        if (value.pauseMs === undefined) open.accepted -= 1;
+        await responses.write({ number, result: { $case: 'response', value } });
+      };
+      const value = await read(request, signal, { write }).then(
+        () => ({ code: 0, message: '', details: [] }),
+        (error: unknown) => toStatus(error instanceof ApiError ? error : new ApiError('INTERNAL', String(error))),
+      );
+      if (!signal.aborted) await responses.write({ number, result: { $case: 'end', value } });
+    };
+    for await (const { number, action } of requests) {
+      const open = reads.get(number);
+      if (action?.$case === 'read') void serve(number, action.value);
+      else if (action?.$case === 'cancel') open?.abort.abort();
+      else if (action?.$case === 'more' && open !== undefined) {
+        open.accepted += action.value;
+        open.wake();
+      }
+    }
+  };
+}
+
 /** A server whose reads a test controls. It counts its readers. */
 export class FakeServer {
   openReads = 0;
@@ -37,7 +75,9 @@ export class FakeServer {
     this.#server = newServer(port);
     serveOnly(this.#server, logV1.LogDefinition, {
       getServers: () => ({ term: 1n, servers: [{ id: 'n1', rpcAddr: this.address, isLeader: true }] }),
-      read: async (request, { signal }, responses) => {
+    });
+    serveOnly(this.#server, manyLogsV1.ManyLogsDefinition, {
+      readMany: readManyOf(async (request, signal, responses) => {
         this.openReads += 1;
         this.requests.push(request);
         try {
@@ -45,7 +85,7 @@ export class FakeServer {
         } finally {
           this.openReads -= 1;
         }
-      },
+      }),
     });
   }
 

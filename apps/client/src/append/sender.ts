@@ -55,8 +55,8 @@ export interface ProducerProgress {
 const promptRetriesMax = 3;
 /**
  * Time for which a new leader does not interrupt the opening of a named producer. The former leader
- * may forward the request. If it arrived after a second request, a leader that has not seen that one
- * would fence this producer.
+ * may forward the request. If it arrived after a second request, a leader that has not seen that
+ * one would fence this producer.
  */
 const namedOpenMs = 1000;
 /** Half of the time after which a log forgets an idle producer that the program has not named. */

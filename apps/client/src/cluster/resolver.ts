@@ -27,8 +27,6 @@ export interface DirectoryTarget {
 
 /** Target of each method. Other methods go to any server. */
 const roles: Readonly<Record<string, CallRole>> = {
-  '/log.v1.Log/Append': 'leader',
-  '/log.v1.Log/OpenProducer': 'leader',
   '/log.v1.ManyLogs/AppendMany': 'leader',
   '/log.v1.Groups/Sync': 'coordinator',
   '/log.v1.Groups/SyncStream': 'coordinator',

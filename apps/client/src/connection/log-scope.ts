@@ -199,11 +199,6 @@ export class LogScope {
     return this.connections.groups;
   }
 
-  /** Number of logs that this client can read at the same time. */
-  get readsMax(): number {
-    return this.connections.calls.readsMax;
-  }
-
   /** Runs `work` when the scope is closed, while its connections are still open. */
   onClosing(work: () => Promise<void>): void {
     this.#awake().closings.push(work);

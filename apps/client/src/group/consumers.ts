@@ -31,7 +31,7 @@ class Consumers {
   constructor(scope: LogScope) {
     const world = new ConnectedWorld(scope);
     this.#scope = scope;
-    const turns = new ReadTurns(world.clock, () => scope.readsMax);
+    const turns = new ReadTurns(world.clock);
     this.#shared = { world, syncs: new GroupSyncs(world), turns, observerOf: scope.components.consumerObserver };
   }
 

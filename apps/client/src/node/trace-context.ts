@@ -34,7 +34,7 @@ export function detached<Result>(work: () => Result): Result {
 }
 
 /** These calls serve many requests of a program, so they belong to the trace of none. */
-const sharedMethod = /\/(Append|AppendMany|ReadMany|OpenProducer|GetServers|LocateLogs|Sync|SyncStream)$/;
+const sharedMethod = /\/(AppendMany|ReadMany|GetServers|LocateLogs|Sync|SyncStream)$/;
 
 /** Creates one span per call. The spans of servers become its children. */
 export function observeCalls(): CallObserver {

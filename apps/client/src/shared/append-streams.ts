@@ -1,9 +1,8 @@
-/** The two ways in which a producer's batches reach a server. Neither queues or paces them. */
-import { ApiError, fromStatus, type logV1, type manyLogsV1, type ServiceClient } from '@commitlog/api/client';
+/** How a producer's batches reach a server. Nothing here queues or paces them. */
+import { ApiError, fromStatus, type logV1, type manyLogsV1 } from '@commitlog/api/client';
 import type { BundledCall } from './bundled-call.js';
 
 type SharedStream = BundledCall<manyLogsV1.AppendManyRequest, manyLogsV1.AppendManyResponse>;
-type LogStream = ReturnType<ServiceClient<typeof logV1.LogDefinition>['append']>;
 type Result = manyLogsV1.AppendManyResponse['result'];
 
 /** The batches of one producer. After `end` or `cancel`, its listener is not called any more. */
@@ -25,33 +24,34 @@ export interface AppendListener {
 type User = Pick<AppendListener, 'failed'>;
 
 /**
- * A stream with a call of `Append` for itself.
+ * A stream that changes to a newer call while all its batches are answered, so they stay in order.
  *
- * @param abort cancels the call. It is also aborted when the call has ended
+ * @param newestCall returns the call that new streams use
  */
-export function ownAppendStream(call: LogStream, abort: AbortController, listener: AppendListener): AppendStream {
-  let isOpen = true;
-  const receive = async (): Promise<void> => {
-    try {
-      for await (const { result } of call) if (isOpen) listener.answered(result);
-      throw endedByServer();
-    } catch (error) {
-      abort.abort();
-      if (isOpen) listener.failed(error);
-    }
+export function appendStream(newestCall: () => AppendManyCall, listener: AppendListener): AppendStream {
+  let call: AppendManyCall | undefined;
+  let stream: AppendStream | undefined;
+  let unanswered = 0;
+  const counting: AppendListener = {
+    answered(result) {
+      unanswered -= 1;
+      listener.answered(result);
+    },
+    failed: (error) => listener.failed(error),
   };
-  void receive();
   return {
-    // No need to await this: the sender limits what is in flight, and `receive` reports errors.
-    write: (request) => void call.write(request),
-    end() {
-      isOpen = false;
-      call.end();
+    write(request) {
+      const next = unanswered === 0 ? newestCall() : call!;
+      if (next !== call) {
+        stream?.end();
+        call = next;
+        stream = next.open(counting);
+      }
+      unanswered += 1;
+      stream!.write(request);
     },
-    cancel() {
-      isOpen = false;
-      abort.abort();
-    },
+    end: () => stream?.end(),
+    cancel: () => stream?.cancel(),
   };
 }
 
@@ -59,8 +59,6 @@ export interface AppendManyComponents {
   readonly call: SharedStream;
   /** Called when the call cannot be used any more. */
   readonly onOver: () => void;
-  /** Replaces the error that ends the call. */
-  readonly translate: (error: unknown) => unknown;
   /** Runs a function after the current turn, including its promises. */
   readonly defer: (work: () => void) => void;
 }
@@ -146,7 +144,7 @@ export class AppendManyCall {
         respond?.(result);
       });
     } catch (error) {
-      failure = this.#failureOf(this.#with.translate(error));
+      failure = this.#failureOf(error);
     }
     this.#with.onOver();
     for (const user of this.#users) user.failed(failure);

@@ -26,7 +26,7 @@ export interface BundledCallComponents<Request, Response> {
 
 /**
  * A call on which the messages of one turn travel as one, in both directions. Requests are sent
- * singly until the server has sent a bundle, which servers of earlier releases never do.
+ * singly until the server has sent a bundle.
  */
 export class BundledCall<Request, Response extends AnyResponse> {
   readonly #with: BundledCallComponents<Request, Response>;

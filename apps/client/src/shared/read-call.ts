@@ -23,14 +23,11 @@ export class ReadCall {
   #extra = 0;
   #last = 0n;
 
-  /**
-   * @param onOver called when the call cannot be used any more
-   * @param translate replaces the error that ends the call
-   */
-  constructor(call: SharedStream, onOver: () => void, translate: (error: unknown) => unknown) {
+  /** @param onOver called when the call cannot be used any more */
+  constructor(call: SharedStream, onOver: () => void) {
     this.#call = call;
     this.#onOver = onOver;
-    void this.#receive(translate);
+    void this.#receive();
   }
 
   /** Reads a log, like a call of `Read`. */
@@ -87,7 +84,7 @@ export class ReadCall {
   }
 
   /** Never throws. */
-  async #receive(translate: (error: unknown) => unknown): Promise<void> {
+  async #receive(): Promise<void> {
     let failure = new ApiError('UNAVAILABLE', 'the server ended the stream');
     try {
       await this.#call.receive(({ number, result }) => {
@@ -95,8 +92,7 @@ export class ReadCall {
         if (result?.$case === 'response') read?.push(result.value);
         else if (result?.$case === 'end') read?.end(result.value.code === 0 ? undefined : fromStatus(result.value));
       });
-    } catch (thrown) {
-      const error = translate(thrown);
+    } catch (error) {
       failure = error instanceof ApiError ? error : new ApiError('UNKNOWN', String(error), { cause: error });
     }
     this.#onOver();

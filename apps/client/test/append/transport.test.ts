@@ -8,8 +8,10 @@ import { ClientSinks } from '../../src/append/sink.js';
 import { ProducerTransport } from '../../src/append/transport.js';
 import { Directory } from '../../src/cluster/directory.js';
 import { CommitlogError } from '../../src/errors.js';
-import { ownAppendStream } from '../../src/shared/append-streams.js';
+import type { AppendListener, AppendStream } from '../../src/shared/append-streams.js';
 import { SeededRandom, VirtualClock } from './network.js';
+
+type LogClient = ServiceClient<typeof logV1.LogDefinition>;
 
 /** A stream that answers its first append, or ends with an error. */
 function streamWith(error: ApiError | undefined, term = 1n) {
@@ -46,18 +48,31 @@ const knownLeader = {
   seekLeader: ask,
 } as unknown as Directory;
 
+/** Passes the answers of a scripted stream to the transport, until that leaves it. */
+function listenedTo(call: ReturnType<LogClient['append']>, listener: AppendListener): AppendStream {
+  let isOpen = true;
+  const leave = (): void => {
+    isOpen = false;
+  };
+  const receive = async (): Promise<void> => {
+    for await (const { result } of call) if (isOpen) listener.answered(result);
+  };
+  receive().catch((error: unknown) => isOpen && listener.failed(error));
+  return { write: (request) => void call.write(request), end: leave, cancel: leave };
+}
+
 function senderOf(
   client: object,
   clock: VirtualClock,
   { directory = knownLeader, isNamed = true, sinks = new ClientSinks(clock), deadlineMs = 1000 } = {},
 ) {
-  const calls = client as ServiceClient<typeof logV1.LogDefinition>;
+  const calls = client as LogClient;
   const transport = new ProducerTransport(
     { log: 'default', name: 'till', deadlineMs },
     {
       client: {
         openProducer: calls.openProducer,
-        append: (listener) => ownAppendStream(calls.append(), new AbortController(), listener),
+        append: (listener) => listenedTo(calls.append(), listener),
       },
       directory,
       sinks,

@@ -23,10 +23,6 @@ async function startServers() {
         : { $case: 'error', value: toStatus(notLeader({ id: state.leader, address: addressOf(state.leader) })) };
     serveOnly(server, logV1.LogDefinition, {
       getServers: () => ({ term: state.term, servers: servers() }),
-      openProducer: () => producer,
-      append: async (requests, _context, responses) => {
-        for await (const _ of requests) await responses.write({ result: append() });
-      },
     });
     serveOnly(server, manyLogsV1.ManyLogsDefinition, {
       locateLogs: ({ logs }) => ({
@@ -75,7 +71,6 @@ async function given(logs: readonly string[]) {
 }
 
 test('the appends of every log reach the successor of their leader without any timer', async () => {
-  // Some have a call of their own, and the others share one.
   const logs = ['first', 'default', ...Array.from({ length: 18 }, (_, at) => `orders/${at}`)];
   const { scopes, timers, handOver } = await given(logs);
   const terms = () =>

@@ -192,7 +192,11 @@ export class ModelWorld implements GroupWorld {
 
   consumer(settings: Partial<WorkerSettings<string>> = {}): GroupConsumer<string> {
     const checked = checkedSettings({ group: 'billing', logs: '*', ...settings }, text());
-    return new GroupConsumer(checked, { world: this, syncs: new GroupSyncs(this), turns: new ReadTurns(this.clock) });
+    return new GroupConsumer(checked, {
+      world: this,
+      syncs: new GroupSyncs(this),
+      turns: new ReadTurns(this.clock, 64),
+    });
   }
 
   /** Lets this time pass, with all that happens in it. */

@@ -45,7 +45,7 @@ export function clusterWith(logCount: number, records: number) {
     const process = new SimulatedProcess(`app${started}`, world);
     const client = new ClientWorld(process, { world, history, sometimes, coordinators, logs });
     const on = { error: ({ message }: Error) => errors.push(message) };
-    const shared = { world: client, syncs: new GroupSyncs(client), turns: new ReadTurns(client.clock) };
+    const shared = { world: client, syncs: new GroupSyncs(client), turns: new ReadTurns(client.clock, 64) };
     const checked = checkedSettings({ group: 'g', logs: 'in/*', on, ...settings }, text());
     return { process, client, consumer: new GroupConsumer(checked, shared) };
   };

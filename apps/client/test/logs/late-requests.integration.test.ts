@@ -1,8 +1,8 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
-import { ApiChannel, ApiError, ChannelCredentials, groupsV1, logsV1, logV1 } from '@commitlog/api';
+import { ApiChannel, ApiError, ChannelCredentials, groupsV1, logsV1, logV1, manyLogsV1 } from '@commitlog/api';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { type Commitlog, connect, text } from '../../src/index.js';
-import { newServer } from '../fake-server.js';
+import { newServer, serveOnly } from '../fake-server.js';
 
 type Call = (request: unknown) => Promise<unknown>;
 
@@ -23,21 +23,31 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-/** A client whose unary calls go through a relay. `intercept` gets the first call of one method. */
+/** A client whose requests go through a relay. `intercept` gets the first call of one method. */
 async function relayed(method: string, intercept: (send: () => Promise<unknown>) => Promise<unknown>) {
   const relay = newServer();
   let count = 0;
+  const pass = (name: string, send: () => Promise<unknown>) =>
+    name === method && count++ === 0 ? intercept(send) : send();
   for (const definition of [logsV1.LogsDefinition, groupsV1.GroupsDefinition, logV1.LogDefinition]) {
     const target = channel.client(definition) as unknown as Record<string, Call>;
     const handlerOf = (name: string) => (request: unknown) => {
       const self = { id: 'n1', rpcAddr: `127.0.0.1:${relay.port}`, isLeader: true };
       if (name === 'getServers') return logV1.GetServersResponse.fromPartial({ term: 1n, servers: [self] });
-      const send = () => target[name]!(request);
-      return name === method && count++ === 0 ? intercept(send) : send();
+      return pass(name, () => target[name]!(request));
     };
     const handlers = Object.keys(definition.methods).map((name) => [name, handlerOf(name)]);
     relay.serve(definition, Object.fromEntries(handlers));
   }
+  serveOnly(relay, manyLogsV1.ManyLogsDefinition, {
+    async appendMany(requests, _context, responses) {
+      for await (const { number, action } of requests) {
+        const open = () => channel.client(logV1.LogDefinition).openProducer(action!.value as logV1.OpenProducerRequest);
+        const value = (await pass('openProducer', open)) as logV1.OpenProducerResponse;
+        await responses.write({ number, result: { $case: 'opened', value } });
+      }
+    },
+  });
   await relay.start();
   onTestFinished(() => relay.stop(0));
   const admin = await connect({

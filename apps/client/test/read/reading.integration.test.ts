@@ -275,7 +275,7 @@ test('settles within the deadline when the server stops responding (ioredis 285)
 
 /** Waits until a server that writes without end has stopped, because its reader takes nothing. */
 async function untilWindowIsFull(writtenBytes: () => number): Promise<void> {
-  await until('the server has written ahead', () => writtenBytes() > 1_000_000);
+  await until('the server has written a second response', () => writtenBytes() > 400_000);
   for (let before = 0; before !== writtenBytes(); await roundTrips()) before = writtenBytes();
 }
 

@@ -1,4 +1,4 @@
-import { ApiError, type logV1 } from '@commitlog/api/client';
+import { ApiError, type logV1, type manyLogsV1 } from '@commitlog/api/client';
 import { encodeBatch, stampBatch } from '@commitlog/record';
 import { untilAborted } from '@commitlog/runtime';
 import { expect, onTestFinished, test } from 'vitest';
@@ -48,7 +48,21 @@ function following(zoneName: string, { connected = all, prefersLeader = false, e
       stampBatch(batches, { index: offset + 1, term: 1, baseOffset: offset, appendTime: 1 });
     }
   }
-  const calls = new SharedCalls({ ownCallsMax: 9 }, { log: { read }, cluster, hasManyLogs: () => false } as never);
+  /** A call that carries one read, and ends with it. */
+  const readMany = ({ metadata }: { metadata: object }) => {
+    const abort = new AbortController();
+    const first = Promise.withResolvers<manyLogsV1.ReadManyRequest>();
+    return {
+      write: async (request: manyLogsV1.ReadManyRequest) => first.resolve(request),
+      end: () => abort.abort(),
+      async *[Symbol.asyncIterator]() {
+        const { number, action } = await first.promise;
+        for await (const value of read(action!.value as logV1.ReadRequest, { signal: abort.signal, metadata }))
+          yield { number, result: { $case: 'response', value } };
+      },
+    };
+  };
+  const calls = new SharedCalls({ manyLogs: { readMany }, cluster, connectFrames: async () => true } as never);
   const ended = new AbortController();
   const stream = new BatchStream(
     {

@@ -51,30 +51,18 @@ function duplex<Request, Response>() {
   };
 }
 
-function given({ term = 1, ownCallsMax = 0, connected = ['a:1'], hasManyLogs = false, defer = queueMicrotask } = {}) {
+function given({ term = 1, connected = ['a:1'], defer = queueMicrotask } = {}) {
   const clock = new VirtualClock();
   const reads = duplex<manyLogsV1.ReadManyRequest, object>();
   const shared = duplex<manyLogsV1.AppendManyRequest, object>();
   const framedTo: unknown[] = [];
   const connectFrames = vi.fn<SharedCallsComponents['connectFrames']>(async () => true);
-  const alone = duplex<logV1.AppendRequest, logV1.AppendResponse>();
   const opened: string[] = [];
-  const openedAlone: string[] = [];
-  const readAlone: string[] = [];
   type Settings = { readonly metadata?: Readonly<Record<string, string>>; readonly framedTo?: string };
-  const calls = new SharedCalls({ ownCallsMax }, {
+  const calls = new SharedCalls({
     clock,
     defer,
-    hasManyLogs: () => hasManyLogs,
     connectFrames,
-    log: {
-      append: () => alone.stream,
-      read: (_request: unknown, { metadata }: Settings) => {
-        readAlone.push(metadata!['commitlog-server']!);
-        return [];
-      },
-      openProducer: async ({ log }: logV1.OpenProducerRequest) => void openedAlone.push(log),
-    },
     manyLogs: {
       appendMany: (settings: Settings) => {
         opened.push(settings.metadata!['commitlog-server']!);
@@ -86,7 +74,7 @@ function given({ term = 1, ownCallsMax = 0, connected = ['a:1'], hasManyLogs = f
         return reads.stream;
       },
     },
-    cluster: { connected: new Set(connected), onConnected() {} },
+    cluster: { connected: new Set(connected) },
   } as unknown as SharedCallsComponents);
   const replicas = ['a', 'b', 'c'].map((id) => ({ id, address: `${id}:1`, isLeader: id === 'a' }));
   const servers = { leader: 'a:1', servers: replicas, term, refresh: async () => true };
@@ -96,10 +84,7 @@ function given({ term = 1, ownCallsMax = 0, connected = ['a:1'], hasManyLogs = f
     framedTo,
     connectFrames,
     reads,
-    alone,
     opened,
-    openedAlone,
-    readAlone,
     client: calls.callsOf(servers),
   };
 }
@@ -131,8 +116,39 @@ test.each([
   expect([opened, shared.hasEnded]).toEqual([['a:1'], !hasBatch]);
 });
 
+/** Makes the client change to frames. */
+async function follow(client: LogCalls) {
+  const responses = client.read({ log: 'orders', follow: true } as logV1.ReadRequest, how());
+  void responses[Symbol.asyncIterator]().next();
+  await turn();
+}
+
+test('a few requests need no further connection, and a stream then changes to frames', async () => {
+  const { shared, client, connectFrames, opened } = given();
+  const stream = streamOf(client);
+  for (let number = 1n; number <= 8n; number += 1n) {
+    stream.write(request('one'));
+    await shared.answer(answerTo(number));
+  }
+  expect([connectFrames.mock.calls, opened, stream.seen]).toEqual([[], ['a:1'], { responses: 8 }]);
+  stream.write(request('one'));
+  expect([connectFrames.mock.calls, shared.hasEnded]).toEqual([[['a:1', 'appends']], true]);
+});
+
+test('a stream with an unanswered batch keeps its call, so that its batches stay in order', async () => {
+  const { shared, client, opened } = given();
+  const stream = streamOf(client);
+  stream.write(request('one'));
+  await follow(client);
+  stream.write(request('one'));
+  await turn();
+  expect([sent(shared.written), opened]).toEqual([['1 one', '2 one'], ['a:1']]);
+});
+
 test('the first requests wait for the framed connection, and keep their order', async () => {
   const { shared, client, connectFrames, framedTo } = given();
+  await follow(client);
+  framedTo.length = 0;
   let onConnected!: (isAccepted: boolean) => void;
   connectFrames.mockReturnValue(new Promise((resolve) => (onConnected = resolve)));
   const stream = streamOf(client);
@@ -155,12 +171,10 @@ test('a call that is cancelled while it waits for its connection sends nothing',
   expect([shared.written, opened, stream.seen]).toEqual([[], [], { responses: 0 }]);
 });
 
-test('a shared read uses frames too', async () => {
-  const { client, framedTo } = given({ connected: ['b:1'] });
-  const responses = client.read({ log: 'orders' } as logV1.ReadRequest, how());
-  void responses[Symbol.asyncIterator]().next();
-  await turn();
-  expect(framedTo).toEqual(['b:1']);
+test('a read that follows its log uses frames at once', async () => {
+  const { client, framedTo, connectFrames } = given({ connected: ['b:1'] });
+  await follow(client);
+  expect([connectFrames.mock.calls, framedTo]).toEqual([[['b:1', 'reads']], ['b:1']]);
 });
 
 test('the appends of two logs share a call, which ends with the last of them', async () => {
@@ -182,7 +196,7 @@ test('the appends of two logs share a call, which ends with the last of them', a
 });
 
 test('requests travel in bundles once the server has sent one', async () => {
-  const { shared, client } = given({ ownCallsMax: 8, hasManyLogs: true });
+  const { shared, client } = given();
   const streams = [streamOf(client), streamOf(client)];
   const received = streams.map(({ seen }) => seen);
   const writeAll = async () => {
@@ -204,6 +218,7 @@ test('a cancelled stream gets no late response or error', async () => {
   const { shared, client } = given();
   const [cancelled, next] = [streamOf(client), streamOf(client)];
   cancelled.write(request('one'));
+  next.write(request('two'));
   cancelled.cancel();
   await shared.answer(answerTo(1n));
   await shared.answer(new ApiError('UNAVAILABLE', 'the connection broke'));
@@ -250,24 +265,6 @@ test('a refused call does not say that nothing was appended, because of the othe
   expect(received.error).toMatchObject({ code: 'UNAVAILABLE', retry: 'idempotent' });
 });
 
-test('a server of an earlier release gets the appends again over a call for each log', async () => {
-  const { shared, alone, client, opened, openedAlone } = given();
-  const stream = streamOf(client);
-  const received = stream.seen;
-  stream.write(request('one'));
-  await shared.answer(new ApiError('UNIMPLEMENTED', 'it is not served here'));
-  expect(received.error).toMatchObject({ code: 'NO_LEADER', retry: 'yes' });
-  const next = streamOf(client);
-  const receivedNext = next.seen;
-  for (const log of ['one', 'two']) next.write(request(log));
-  expect(alone.written.map(({ log }) => log)).toEqual(['one', 'two']);
-  await alone.answer({ result: undefined });
-  expect(receivedNext.responses).toBe(1);
-  // From now on, it is not asked for a shared call any more.
-  await client.openProducer({ log: 'three', name: 'till' }, how());
-  expect([openedAlone, opened]).toEqual([['three'], ['a:1']]);
-});
-
 test('a read that has searched for its log leaves no listener on its signal', async () => {
   const { reads, client } = given({ term: 0 });
   const { signal } = how();
@@ -306,31 +303,20 @@ test('the notice of a pause asks for no further response', async () => {
   expect(reads.written.map(({ action }) => action?.$case)).toEqual(['read']);
 });
 
-test('streams share a call only while the calls of their own are used up', async () => {
-  const { client, alone, shared } = given({ ownCallsMax: 1 });
-  const first = streamOf(client);
-  first.write(request('one'));
-  streamOf(client).write(request('two'));
-  first.cancel();
-  streamOf(client).write(request('three'));
-  await turn();
-  expect(alone.written.map(({ log }) => log)).toEqual(['one', 'three']);
-  expect(sent(shared.written)).toEqual(['1 two']);
-});
-
 test.each([
   ['the followers in turn', ['a:1', 'b:1', 'c:1'], ['c:1', 'b:1', 'c:1', 'b:1']],
   ['the leader if no follower is connected', ['a:1', 'seed:1'], ['a:1']],
   ['a seed if no replica is connected', ['seed:1'], ['seed:1']],
 ])('reads go to %s', async (_name, connected, expected) => {
-  const { client, readAlone } = given({ ownCallsMax: 1, connected });
+  const { client } = given({ connected });
+  const chosen: string[] = [];
+  const choice = { best: [], onChosen: (server: string) => void chosen.push(server) };
   for (const _ of expected) {
-    await client
-      .read({ log: 'orders' } as logV1.ReadRequest, how())
-      [Symbol.asyncIterator]()
-      .next();
+    const responses = client.read({ log: 'orders' } as logV1.ReadRequest, { ...how(), choice });
+    void responses[Symbol.asyncIterator]().next();
     // Other calls between two attempts of a read do not change the turns.
-    await client.openProducer({ log: 'orders', name: 'till' }, how());
+    void client.openProducer({ log: 'orders', name: 'till' }, how());
+    await turn();
   }
-  expect(readAlone).toEqual(expected);
+  expect(chosen).toEqual(expected);
 });

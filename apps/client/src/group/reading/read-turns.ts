@@ -1,10 +1,7 @@
 import type { Clock } from '@commitlog/runtime';
 
-/**
- * Number of logs that a client reads at the same time if each read needs a stream of its own. A
- * server allows 128 streams per connection, and appends and other calls need some, too.
- */
-const turnsMaxDefault = 64;
+/** Number of logs that a client reads at the same time. A server allows 10,000 reads on a call. */
+const turnsMaxDefault = 8192;
 /** While other logs wait, a turn ends after this time without a record, in ms. */
 const idleMs = 250;
 /** While other logs wait, a turn ends after this time in any case, in ms. */
@@ -34,13 +31,13 @@ interface OpenTurn {
 /** Lets logs take turns if there are more of them than can be read at the same time. */
 export class ReadTurns {
   readonly #clock: Clock;
-  readonly #turnsMax: () => number;
+  readonly #turnsMax: number;
   readonly #open = new Set<OpenTurn>();
   readonly #waiting = new Set<Waiting>();
   #isWatching = false;
 
-  /** @param turnsMax number of logs that can be read at the same time now */
-  constructor(clock: Clock, turnsMax: () => number = () => turnsMaxDefault) {
+  /** @param turnsMax number of logs that can be read at the same time */
+  constructor(clock: Clock, turnsMax: number = turnsMaxDefault) {
     this.#clock = clock;
     this.#turnsMax = turnsMax;
   }
@@ -48,7 +45,7 @@ export class ReadTurns {
   /** Resolves with the next free turn, or with `undefined` once the signal is aborted. */
   take(signal: AbortSignal): Promise<ReadTurn | undefined> {
     if (signal.aborted) return Promise.resolve(undefined);
-    if (this.#open.size < this.#turnsMax()) return Promise.resolve(this.#begin(signal));
+    if (this.#open.size < this.#turnsMax) return Promise.resolve(this.#begin(signal));
     return new Promise((resolve) => {
       const gaveUp = (): void => begin(undefined);
       const begin = (turn: ReadTurn | undefined): void => {
@@ -84,7 +81,7 @@ export class ReadTurns {
 
   #beginNext(): void {
     for (const next of this.#waiting) {
-      if (this.#open.size >= this.#turnsMax()) return;
+      if (this.#open.size >= this.#turnsMax) return;
       next.begin(this.#begin(next.signal));
     }
   }
@@ -95,8 +92,6 @@ export class ReadTurns {
     this.#isWatching = true;
     this.#clock.after(idleMs, () => {
       this.#isWatching = false;
-      // More logs may be read now than when these began to wait.
-      this.#beginNext();
       const nowMs = this.#clock.monotonicMs();
       const isOver = ({ usedMs, beganMs }: OpenTurn): boolean => nowMs - usedMs >= idleMs || nowMs - beganMs >= busyMs;
       const over = [...this.#open].filter(isOver).slice(0, this.#waiting.size);
