@@ -10,8 +10,7 @@ import { batches, encodeBatch, records } from '@commitlog/record';
 import { hasErrorCode } from '@commitlog/runtime';
 import type { NodeProcess, ProcessCluster } from '../cluster/process-cluster.js';
 import { eventually, until } from '../cluster/waiting.js';
-import type { BackedUpData } from './old-backup.js';
-import { connectRelease } from './release.js';
+import type { Clients, StoredData, Writer } from './stored-data.js';
 import { append } from './written-data.js';
 
 const tenants = Array.from({ length: 8 }, (_, at) => `aged/tenant-${at}`);
@@ -37,67 +36,61 @@ interface Written {
 type Logs = ReadonlyMap<string, readonly Written[]>;
 
 /** Small logs in one carrier with scattered parts, trims, copies and hundreds of dead producers. */
-export class AgedCarrier implements BackedUpData {
+export class AgedCarrier implements StoredData {
   readonly #cluster: ProcessCluster;
+  /** Leads the carrier at first, and gets all appends. */
   readonly #node: NodeProcess;
-  readonly #old: Commitlog;
   readonly #logs: Map<string, readonly Written[]> = new Map();
   #backedUp: Logs = new Map();
 
-  private constructor(cluster: ProcessCluster, node: NodeProcess, old: Commitlog) {
+  private constructor(cluster: ProcessCluster, node: NodeProcess) {
     this.#cluster = cluster;
     this.#node = node;
-    this.#old = old;
   }
 
-  /** @param node leads the carrier, and gets all appends */
-  static async write(cluster: ProcessCluster, release: string, node: NodeProcess): Promise<AgedCarrier> {
-    const carrier = new AgedCarrier(cluster, node, await connectRelease(release, cluster));
-    await carrier.#age();
+  static async write({ cluster, client }: Writer): Promise<AgedCarrier> {
+    const leader = await cluster.leader(3);
+    // A rolling upgrade begins with this node, so it makes its copies next to old nodes.
+    const carrier = new AgedCarrier(cluster, cluster.nodes.find((node) => node !== leader)!);
+    await carrier.#age(client);
     return carrier;
   }
 
-  async work(): Promise<void> {
+  async work({ successor }: Clients): Promise<void> {
     await this.#repeatBatches();
     await this.#appendToTenants();
-    await this.#trimTenants();
+    await this.#trimTenants(successor);
+    if (this.#logs.has(erased.byNew)) await this.#erase(successor, erased.byNew);
     await requireExact(this.#cluster, this.#logs);
   }
 
-  /** Call this while the carrier's node is upgraded, and another one is not. */
-  async copy(): Promise<void> {
-    await this.#erase(erased.byNew);
-    await requireExact(this.#cluster, this.#logs);
+  async finish(clients: Clients): Promise<void> {
+    await this.work(clients);
+    for (const log of this.#logs.keys()) await clients.successor.logs.delete(log);
   }
 
-  async finish(): Promise<void> {
-    await this.work();
-    for (const log of this.#logs.keys()) await this.#old.logs.delete(log);
-    await this.#old.close();
-  }
-
-  async requireRestored(restored: ProcessCluster): Promise<void> {
+  async requireRestored(_client: Commitlog, restored: ProcessCluster): Promise<void> {
     await requireExact(restored, this.#backedUp);
   }
 
-  async #age(): Promise<void> {
-    for (const log of [...tenants, ...spacers, ...Object.values(erased)]) await this.#create(log);
+  async #age(client: Commitlog): Promise<void> {
+    for (const log of [...tenants, ...spacers, ...Object.values(erased)]) await this.#create(client, log);
     for (let turn = 0; turn < tenants.length; turn += 1) await this.#appendToTenants();
     await this.#append(erased.byOld);
-    await this.#erase(erased.byOld);
+    await this.#erase(client, erased.byOld);
     for (let turn = 0; turn < turns; turn += 1) {
       await Promise.all([this.#appendToTenants(), this.#append(spacers[turn % spacers.length]!, spacerBytes)]);
       if (turn === turns / 2) await this.#append(erased.byNew);
     }
-    await this.#trimTenants();
+    await this.#trimTenants(client);
     deepStrictEqual((await this.#directoriesWith('aged/')).size, 1, 'expected all logs in one carrier');
     this.#backedUp = new Map(this.#logs);
   }
 
   /** A first append over HTTP puts a log into that node's carrier. gRPC would choose any. */
-  async #create(log: string): Promise<void> {
-    await this.#old.logs.create(log, {});
-    const { token } = await this.#old.logs.createToken({ logs: [log], allow: ['produce'] });
+  async #create(client: Commitlog, log: string): Promise<void> {
+    await client.logs.create(log, {});
+    const { token } = await client.logs.createToken({ logs: [log], allow: ['produce'] });
     const value = Buffer.from('first');
     const request = https.request(`https://${this.#node.host}:${this.#node.httpPort}/streams/${log}`, {
       method: 'POST',
@@ -146,20 +139,20 @@ export class AgedCarrier implements BackedUpData {
   }
 
   /** Each loses another number of records, so that some start within the copies and some after. */
-  async #trimTenants(): Promise<void> {
+  async #trimTenants(client: Commitlog): Promise<void> {
     for (const [count, log] of tenants.entries()) {
       const before = this.#logs.get(log)!;
       const kept = before.slice(Math.min(count, before.length - 1));
-      await this.#old.logs.trim(log, { before: kept[0]!.offset });
+      await client.logs.trim(log, { before: kept[0]!.offset });
       this.#logs.set(log, kept);
     }
   }
 
-  async #erase(log: string): Promise<void> {
+  async #erase(client: Commitlog, log: string): Promise<void> {
     const isStored = async (): Promise<boolean> => (await this.#directoriesWith(log)).size > 0;
     await until(`${log} is on the disk`, isStored);
-    await this.#old.logs.delete(log);
-    await this.#old.logs.purge(log);
+    await client.logs.delete(log);
+    await client.logs.purge(log);
     this.#logs.delete(log);
     await until(`${log} has left the disk`, async () => !(await isStored()), { pauseMs: 500 });
   }

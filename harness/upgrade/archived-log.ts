@@ -5,8 +5,8 @@ import type { Commitlog } from '@commitlog/client';
 import { leaderOf } from '../cluster/log-leader.js';
 import type { ProcessCluster } from '../cluster/process-cluster.js';
 import { until } from '../cluster/waiting.js';
-import type { BackedUpData } from './old-backup.js';
 import { connectRelease, currentRelease } from './release.js';
+import type { Clients, StoredData, Writer } from './stored-data.js';
 
 const name = 'archived';
 const afterMs = 1000;
@@ -17,26 +17,20 @@ const afterMs = 1000;
 const triggerBytes = 64 * 1024;
 
 /** A log whose archive has objects of both releases, and a start inside the first object. */
-export class ArchivedLog implements BackedUpData {
+export class ArchivedLog implements StoredData {
   readonly name: string = name;
   readonly #cluster: ProcessCluster;
-  readonly #old: Commitlog;
-  readonly #new: Commitlog;
   /** The records that were not trimmed, as `<offset> <hash>`. */
   readonly #records: string[] = [];
   #backedUp: readonly string[] = [];
   #endOffset = 0;
 
-  private constructor(cluster: ProcessCluster, old: Commitlog, current: Commitlog) {
+  private constructor(cluster: ProcessCluster) {
     this.#cluster = cluster;
-    this.#old = old;
-    this.#new = current;
   }
 
-  /** @param release the directory of a release that has archives, and that all nodes run */
-  static async write(cluster: ProcessCluster, release: string): Promise<ArchivedLog> {
-    const old = await connectRelease(release, cluster);
-    const log = new ArchivedLog(cluster, old, await connectRelease(currentRelease, cluster));
+  static async write({ cluster, client: old }: Writer): Promise<ArchivedLog> {
+    const log = new ArchivedLog(cluster);
     await old.logs.create(name, { archive: { afterMs } });
     await log.#appendAndArchive(old);
     await old.logs.trim(name, { before: 2 });
@@ -50,14 +44,14 @@ export class ArchivedLog implements BackedUpData {
     return this.#endOffset;
   }
 
-  async work(): Promise<void> {
-    for (const client of [this.#old, this.#new]) await this.#append(client);
-    for (const client of [this.#old, this.#new]) await requireRecords(client, this.#records);
+  async work({ all }: Clients): Promise<void> {
+    for (const client of all) await this.#append(client);
+    for (const client of all) await requireRecords(client, this.#records);
   }
 
   /** Makes the upgraded nodes add an object to the archive. */
-  async extend(): Promise<void> {
-    await this.#appendAndArchive(this.#new);
+  async extend(client: Commitlog): Promise<void> {
+    await this.#appendAndArchive(client);
     await this.requireCurrent(this.#cluster);
   }
 
@@ -69,14 +63,12 @@ export class ArchivedLog implements BackedUpData {
     ok((await cluster.total('commitlog_archive_read_bytes_total')) > 0, 'expected a read from the bucket');
   }
 
-  async finish(): Promise<void> {
-    await this.work();
-    await this.#new.logs.delete(name);
-    for (const client of [this.#old, this.#new]) await client.close();
+  async finish(clients: Clients): Promise<void> {
+    await this.work(clients);
+    await clients.successor.logs.delete(name);
   }
 
-  async requireRestored(restored: ProcessCluster): Promise<void> {
-    await using client = await connectRelease(currentRelease, restored);
+  async requireRestored(client: Commitlog): Promise<void> {
     await requireRecords(client, this.#backedUp);
   }
 

@@ -1,9 +1,11 @@
 import { deepStrictEqual } from 'node:assert';
 import type { S3Server } from '@commitlog/bucket/test-server';
+import type { Commitlog } from '@commitlog/client';
 import type { ProcessCluster } from '../cluster/process-cluster.js';
 import { ArchivedLog } from './archived-log.js';
-import { type BackedUpData, withRestored } from './old-backup.js';
+import { withRestored } from './old-backup.js';
 import { currentRelease, runRelease } from './release.js';
+import type { Clients, StoredData, Writer } from './stored-data.js';
 
 /** What `backup` and `restore` print for each log. Only `backup` has `added`. */
 interface CopiedLog {
@@ -14,7 +16,7 @@ interface CopiedLog {
 }
 
 /** An archived log, and a backup of the cluster in a bucket. */
-export class BucketData implements BackedUpData {
+export class BucketData implements StoredData {
   readonly #cluster: ProcessCluster;
   readonly #server: S3Server;
   readonly #archived: ArchivedLog;
@@ -30,26 +32,27 @@ export class BucketData implements BackedUpData {
   }
 
   /** Call this after the old release has written its other data, so that the backup has it. */
-  static async write(cluster: ProcessCluster, release: string, server: S3Server): Promise<BucketData> {
+  static async write(writer: Writer, server: S3Server): Promise<BucketData> {
+    const { cluster, release } = writer;
     await server.start();
-    const data = new BucketData(cluster, server, await ArchivedLog.write(cluster, release));
+    const data = new BucketData(cluster, server, await ArchivedLog.write(writer));
     data.#backedUp = await data.#copy(release, `backup ${data.#backupUrl}`);
     deepStrictEqual(data.#archivedIn(data.#backedUp).nextOffset, data.#archived.endOffset);
     return data;
   }
 
-  async work(): Promise<void> {
-    await this.#archived.work();
+  async work(clients: Clients): Promise<void> {
+    await this.#archived.work(clients);
   }
 
-  async finish(): Promise<void> {
-    await Promise.all([this.#archived.extend(), this.#requireOldBackup()]);
+  async finish(clients: Clients): Promise<void> {
+    await Promise.all([this.#archived.extend(clients.successor), this.#requireOldBackup()]);
     await this.#continueBackup();
-    await this.#archived.finish();
+    await this.#archived.finish(clients);
   }
 
-  async requireRestored(restored: ProcessCluster): Promise<void> {
-    await this.#archived.requireRestored(restored);
+  async requireRestored(client: Commitlog): Promise<void> {
+    await this.#archived.requireRestored(client);
   }
 
   /** This release verifies and restores the backup as the old release has left it. */

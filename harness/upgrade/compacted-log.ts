@@ -1,7 +1,6 @@
 import { deepStrictEqual } from 'node:assert';
 import type { Commitlog } from '@commitlog/client';
-import type { ProcessCluster } from '../cluster/process-cluster.js';
-import { connectRelease, currentRelease } from './release.js';
+import type { Clients, StoredData, Writer } from './stored-data.js';
 
 const name = 'customers';
 const keys = ['ada', 'bob', 'eve'];
@@ -9,24 +8,15 @@ const keys = ['ada', 'bob', 'eve'];
 /** The newest value of each key with its offset, as `<offset> <value>`. */
 type Newest = ReadonlyMap<string, string>;
 
-/** A compacted log through an upgrade. */
-export class CompactedLog {
-  readonly #old: Commitlog;
-  readonly #new: Commitlog;
+export class CompactedLog implements StoredData {
   readonly #newest = new Map<string, string>();
   /** What the old release has written. */
   #first: Newest = new Map();
   #round = 0;
 
-  private constructor(old: Commitlog, current: Commitlog) {
-    this.#old = old;
-    this.#new = current;
-  }
-
   /** The old release leaves gaps, a tombstone, and replaced values that it has not removed yet. */
-  static async start(cluster: ProcessCluster, release: string): Promise<CompactedLog> {
-    const old = await connectRelease(release, cluster);
-    const log = new CompactedLog(old, await connectRelease(currentRelease, cluster));
+  static async write({ client: old }: Writer): Promise<CompactedLog> {
+    const log = new CompactedLog();
     await old.logs.create(name, { compact: true });
     await log.#set(old, [...keys, 'kept', 'erased']);
     await old.log(name).appendBatch([{ key: 'erased', tombstone: true }]);
@@ -39,8 +29,8 @@ export class CompactedLog {
   }
 
   /** Each SDK checks the log, replaces values and compacts. */
-  async work(): Promise<void> {
-    for (const client of [this.#old, this.#new]) {
+  async work({ all }: Clients): Promise<void> {
+    for (const client of all) {
       await requireNewest(client, this.#newest);
       await this.#set(client, keys);
       await this.#compact(client);
@@ -48,19 +38,14 @@ export class CompactedLog {
     }
   }
 
-  /** Checks the log in the upgraded cluster, and removes it. */
-  async finish(): Promise<void> {
-    await this.work();
-    await this.#new.logs.delete(name);
-    for (const client of [this.#old, this.#new]) await client.close();
+  async finish(clients: Clients): Promise<void> {
+    await this.work(clients);
+    await clients.successor.logs.delete(name);
   }
 
-  /** @param restored a cluster from a backup that was made right after `start` */
-  async requireRestored(restored: ProcessCluster): Promise<void> {
-    const client = await connectRelease(currentRelease, restored);
+  async requireRestored(client: Commitlog): Promise<void> {
     await this.#compact(client);
     await requireNewest(client, this.#first);
-    await client.close();
   }
 
   async #set(client: Commitlog, changed: readonly string[]): Promise<void> {

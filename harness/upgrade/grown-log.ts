@@ -1,8 +1,6 @@
 import { deepStrictEqual } from 'node:assert';
 import type { Commitlog } from '@commitlog/client';
-import type { ProcessCluster } from '../cluster/process-cluster.js';
-import type { BackedUpData } from './old-backup.js';
-import { connectRelease, currentRelease } from './release.js';
+import type { Clients, StoredData, Writer } from './stored-data.js';
 
 const name = 'grown';
 const keys = Array.from({ length: 32 }, (_, at) => `key-${at}`);
@@ -11,22 +9,13 @@ const keys = Array.from({ length: 32 }, (_, at) => `key-${at}`);
 type Records = ReadonlyMap<string, string[]>;
 
 /** A log that doubles its partitions before, during and after an upgrade. */
-export class GrownLog implements BackedUpData {
-  readonly #old: Commitlog;
-  readonly #new: Commitlog;
+export class GrownLog implements StoredData {
   readonly #records: Records = noRecords();
   #backedUp: Records = noRecords();
   #partitions = 2;
 
-  private constructor(old: Commitlog, current: Commitlog) {
-    this.#old = old;
-    this.#new = current;
-  }
-
-  /** @param release the directory of a release that can add partitions, and that all nodes run */
-  static async write(cluster: ProcessCluster, release: string): Promise<GrownLog> {
-    const old = await connectRelease(release, cluster);
-    const log = new GrownLog(old, await connectRelease(currentRelease, cluster));
+  static async write({ client: old }: Writer): Promise<GrownLog> {
+    const log = new GrownLog();
     await old.partitioned(name, log.#partitions);
     await log.#append(old);
     await log.#grow(old);
@@ -35,23 +24,20 @@ export class GrownLog implements BackedUpData {
     return log;
   }
 
-  async work(): Promise<void> {
-    await this.#grow(this.#new);
-    for (const client of [this.#old, this.#new]) await this.#append(client);
-    for (const client of [this.#old, this.#new]) deepStrictEqual(await recordsOf(client), this.#records);
+  async work({ successor, all }: Clients): Promise<void> {
+    await this.#grow(successor);
+    for (const client of all) await this.#append(client);
+    for (const client of all) deepStrictEqual(await recordsOf(client), this.#records);
   }
 
-  async finish(): Promise<void> {
-    await this.work();
-    await this.#new.logs.delete(name);
-    for (const client of [this.#old, this.#new]) await client.close();
+  async finish(clients: Clients): Promise<void> {
+    await this.work(clients);
+    await clients.successor.logs.delete(name);
   }
 
-  async requireRestored(restored: ProcessCluster): Promise<void> {
-    const client = await connectRelease(currentRelease, restored);
+  async requireRestored(client: Commitlog): Promise<void> {
     deepStrictEqual((await client.logs.describe(name))?.earlierPartitions, [2]);
     deepStrictEqual(await recordsOf(client), this.#backedUp);
-    await client.close();
   }
 
   async #grow(client: Commitlog): Promise<void> {

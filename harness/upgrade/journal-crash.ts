@@ -7,42 +7,48 @@ import { nodeFiles as files } from '@commitlog/runtime/node';
 import type { ProcessCluster } from '../cluster/process-cluster.js';
 import { until } from '../cluster/waiting.js';
 import { countInJournal } from '../faults/damage.js';
-import { connectRelease, currentRelease, valuesOf } from './release.js';
+import { connectRelease, valuesOf } from './release.js';
 import { startAllWith } from './replacement.js';
 
 /** A node begins its journal only when several Raft groups wait for their fsyncs at once. */
 const logCount = 8;
 const attemptsMax = 3;
 
+/** Logs that all have the same values. */
+export interface JournaledLogs {
+  readonly names: readonly string[];
+  readonly values: readonly string[];
+}
+
 /**
- * Kills all nodes while the last acknowledged records of some logs are only in their journals, and
- * starts them with another release, which must replay those.
+ * Kills all nodes while the last acknowledged records of some logs are only in their journals.
  *
- * @param from the directory of the release that all nodes run
- * @param to the directory of the release that they run afterwards
+ * @param release the directory of the release that all nodes run
  */
-export async function crashAndReplace(cluster: ProcessCluster, from: string, to: string): Promise<void> {
+export async function crashWithJournals(cluster: ProcessCluster, release: string): Promise<JournaledLogs> {
   for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
-    const { names, values } = await appendUntilJournaled(cluster);
+    const logs = await appendUntilJournaled(cluster, release);
     await Promise.all(cluster.nodes.map((node) => cluster.signal(node, 'SIGKILL')));
-    const last = Buffer.from(values.at(-1)!);
+    const last = Buffer.from(logs.values.at(-1)!);
     const cuts = await Promise.all(cluster.nodes.map(({ name }) => cutSegments(cluster.dataDir(name), last)));
+    if (cuts.flat().length > 0 && cuts.flat().every(Boolean)) return logs;
     // A kill just after a journal has retired these records proves nothing, so it is repeated.
-    const isJournalNeeded = cuts.flat().length > 0 && cuts.flat().every(Boolean);
-    await startAllWith(cluster, isJournalNeeded ? to : from);
-    await using client = await connectRelease(currentRelease, cluster);
-    for (const name of names) {
-      deepStrictEqual(await valuesOf(client, name, 'linearizable'), values, `${name} has changed in the crash`);
-      await client.logs.delete(name);
-    }
-    if (isJournalNeeded) return;
+    await startAllWith(cluster, release);
   }
   throw new Error(`expected the last records in the journals, but they were not there in ${attemptsMax} crashes`);
 }
 
+/** Checks that the nodes have replayed their journals, and removes the logs. */
+export async function requireReplayed(client: Commitlog, { names, values }: JournaledLogs): Promise<void> {
+  for (const name of names) {
+    deepStrictEqual(await valuesOf(client, name, 'linearizable'), values, `${name} has changed in the crash`);
+    await client.logs.delete(name);
+  }
+}
+
 /** Appends the same values to new logs. The journal of each node has the last one of each log. */
-async function appendUntilJournaled(cluster: ProcessCluster): Promise<{ names: string[]; values: string[] }> {
-  await using client = await connectRelease(currentRelease, cluster);
+async function appendUntilJournaled(cluster: ProcessCluster, release: string): Promise<JournaledLogs> {
+  await using client = await connectRelease(release, cluster);
   const names = await createLogs(client);
   const values: string[] = [];
   const appendToJournals = async (): Promise<boolean> => {

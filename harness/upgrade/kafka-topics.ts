@@ -1,7 +1,10 @@
 import { deepStrictEqual } from 'node:assert';
+import type { Commitlog } from '@commitlog/client';
 import kafkajs, { type Admin, type Kafka } from 'kafkajs';
-import { whileConnected } from '../cluster/kafka-access.js';
+import { kafkajsOf, patientKafkajs, whileConnected } from '../cluster/kafka-access.js';
+import type { ProcessCluster } from '../cluster/process-cluster.js';
 import { until } from '../cluster/waiting.js';
+import type { StoredData, Writer } from './stored-data.js';
 
 const groupId = 'audit';
 /** The setting of each topic. */
@@ -18,7 +21,7 @@ const firstCount = 2;
  * Kafka's topics and a group, through an upgrade. Between the steps, the group's committed offsets
  * are one record before the end of each partition.
  */
-export class KafkaTopics {
+export class KafkaTopics implements StoredData {
   readonly #kafka: Kafka;
   /** Number of records in each partition. */
   #count: number;
@@ -28,8 +31,8 @@ export class KafkaTopics {
     this.#count = count;
   }
 
-  /** Call this while all nodes run the release. */
-  static async start(kafka: Kafka): Promise<KafkaTopics> {
+  static async write({ cluster }: Writer): Promise<KafkaTopics> {
+    const kafka = await kafkajsOf(cluster, patientKafkajs);
     const wanted = Object.entries(settingOf).map(([topic, setting]) => ({
       ...{ topic, numPartitions: partitions.length, replicationFactor: 3 },
       configEntries: [setting],
@@ -41,9 +44,8 @@ export class KafkaTopics {
     return started;
   }
 
-  /** @param kafka a client of a cluster from a backup that was made right after `start` */
-  static async requireRestored(kafka: Kafka): Promise<void> {
-    await new KafkaTopics(kafka, firstCount).finish();
+  async requireRestored(_client: Commitlog, restored: ProcessCluster): Promise<void> {
+    await new KafkaTopics(await kafkajsOf(restored, patientKafkajs), firstCount).finish();
   }
 
   /** Checks the topics and the committed offsets. The group then continues at these. */

@@ -1,61 +1,57 @@
 import { deepStrictEqual } from 'node:assert';
+import type { Commitlog } from '@commitlog/client';
 import type { ProcessCluster } from '../cluster/process-cluster.js';
-import { currentRelease, runRelease } from './release.js';
+import { currentRelease, runRelease, since, valuesOf } from './release.js';
+import type { Clients, StoredData, Writer } from './stored-data.js';
 
 /** By their names: a log in a shared group, and one with a group of its own. */
 const replicasOf = { small: 3, own: 5 };
-const names = Object.keys(replicasOf);
 
-/** The logs besides `default`, a consumer group and a backup, through an upgrade. */
-export class NamedLogs {
+/** These logs stay until the end of the test. */
+export const namedLogs: readonly string[] = Object.keys(replicasOf);
+
+/** Plain logs, a deleted one, and the cursor of a consumer group. */
+export class NamedLogs implements StoredData {
   readonly #cluster: ProcessCluster;
-  readonly #release: string;
+  readonly #isGroupBackedUp: boolean;
+  readonly #values = ['old'];
 
-  /** @param release the directory of a release that has a catalog */
-  constructor(cluster: ProcessCluster, release: string) {
+  private constructor(cluster: ProcessCluster, isGroupBackedUp: boolean) {
     this.#cluster = cluster;
-    this.#release = release;
+    this.#isGroupBackedUp = isGroupBackedUp;
   }
 
-  /** The old release writes everything. */
-  async write(): Promise<void> {
+  static async write({ cluster, release, protocol, client }: Writer): Promise<NamedLogs> {
     for (const [name, replicas] of Object.entries({ ...replicasOf, deleted: 3 })) {
-      await this.#run(this.#release, `log create ${name} --replicas ${replicas}`);
-      await this.#run(this.#release, `produce --log ${name}`, 'old\n');
+      await client.logs.create(name, { replicas });
+      await client.log(name).append(Buffer.from('old'));
     }
-    await this.#run(this.#release, 'consume --log small --group billing --no-follow');
-    await this.#run(this.#release, 'backup backup');
+    await client.logs.delete('deleted');
+    await runRelease(cluster, release, 'consume --log small --group billing --no-follow');
+    return new NamedLogs(cluster, protocol >= since.groupsInBackups);
   }
 
-  /** Call this while nodes of both releases run. */
-  async useMixed(): Promise<void> {
-    await this.#run(currentRelease, 'cluster status --wait 2min');
-    for (const name of names) await this.#run(currentRelease, `produce --log ${name}`, 'mixed\n');
-    await this.#run(currentRelease, 'log delete deleted --yes');
+  async work({ all }: Clients): Promise<void> {
+    for (const client of all) {
+      const value = `later ${this.#values.length}`;
+      for (const name of namedLogs) await client.log(name).append(Buffer.from(value));
+      this.#values.push(value);
+      for (const name of namedLogs) deepStrictEqual(await valuesOf(client, name, 'linearizable'), this.#values);
+    }
   }
 
-  /** @throws Error if the upgraded cluster, or a restore of the old backup, lacks something */
-  async requireWhole(): Promise<void> {
-    await this.#run(this.#release, 'cluster status --wait 2min');
-    await this.#run(this.#release, 'log undelete deleted');
-    const read = (flags: string): Promise<string> => this.#run(this.#release, `consume ${flags}`);
-    for (const name of names) deepStrictEqual(await read(`--log ${name} --linearizable`), 'old\nmixed\n');
-    deepStrictEqual(await read('--log deleted --linearizable'), 'old\n');
-    deepStrictEqual(await read('--log small --group billing --no-follow'), 'mixed\n');
-    await this.#run(currentRelease, 'cluster verify');
-    deepStrictEqual(await this.#restored('old'), { small: 1, own: 1, deleted: 1 });
-    await this.#run(currentRelease, 'backup backup');
-    deepStrictEqual(await this.#restored('continued'), { small: 2, own: 2, deleted: 1 });
+  async finish(clients: Clients): Promise<void> {
+    const { successor } = clients;
+    await this.work(clients);
+    await successor.logs.undelete('deleted');
+    deepStrictEqual(await valuesOf(successor, 'deleted', 'linearizable'), ['old']);
+    const unread = await runRelease(this.#cluster, currentRelease, 'consume --log small --group billing --no-follow');
+    deepStrictEqual(unread, `${this.#values.slice(1).join('\n')}\n`);
+    await runRelease(this.#cluster, currentRelease, 'cluster verify');
   }
 
-  /** The number of records that a restore returns, by the name of the log. */
-  async #restored(dir: string): Promise<Record<string, number>> {
-    const out = await this.#run(currentRelease, `restore backup ${dir} --node-id n1 --json`);
-    const { logs } = JSON.parse(out) as { logs: { log: string; records: number }[] };
-    return Object.fromEntries(logs.filter(({ log }) => log !== 'default').map(({ log, records }) => [log, records]));
-  }
-
-  #run(release: string, line: string, input?: string): Promise<string> {
-    return runRelease(this.#cluster, release, line, { input });
+  async requireRestored(client: Commitlog): Promise<void> {
+    for (const name of namedLogs) deepStrictEqual(await valuesOf(client, name, 'linearizable'), ['old']);
+    if (this.#isGroupBackedUp) deepStrictEqual((await client.groups.describe('billing'))?.logs[0]?.cursor, 1);
   }
 }

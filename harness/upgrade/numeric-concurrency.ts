@@ -1,10 +1,9 @@
 import { deepStrictEqual } from 'node:assert';
 import { protocolNumbers } from '@commitlog/api/peer';
 import type { Commitlog } from '@commitlog/client';
-import type { ProcessCluster } from '../cluster/process-cluster.js';
 import { eventually } from '../cluster/waiting.js';
-import type { BackedUpData } from './old-backup.js';
-import { connectRelease, currentRelease, protocolOf } from './release.js';
+import { connectRelease, currentRelease } from './release.js';
+import type { StoredData, Writer } from './stored-data.js';
 
 type Age = 'old' | 'new';
 type Concurrency = number | 'key';
@@ -39,7 +38,7 @@ const hourMs = 3_600_000;
  * Groups whose workers have a number as `concurrency`. Its progress has a format that 0.5.0 does
  * not know, so a handover between the releases may repeat jobs, but must skip none.
  */
-export class NumericConcurrency implements BackedUpData {
+export class NumericConcurrency implements StoredData {
   readonly #log: string;
   readonly #clients: Readonly<Record<Age, Commitlog>>;
 
@@ -49,13 +48,13 @@ export class NumericConcurrency implements BackedUpData {
   }
 
   /** Whether this is 0.5.0, the last release in which a number kept no order. */
-  static async concerns(release: string): Promise<boolean> {
-    return (await protocolOf(release)) === protocolNumbers.orderedConcurrency - 1;
+  static concerns(protocol: number): boolean {
+    return protocol === protocolNumbers.orderedConcurrency - 1;
   }
 
   /** The nodes may run either release, now and in {@link finish}. */
-  static async write(cluster: ProcessCluster, release: string, log: string): Promise<NumericConcurrency> {
-    const clients = { old: await connectRelease(release, cluster), new: await connectRelease(currentRelease, cluster) };
+  static async write({ cluster, client: old }: Writer, log: string): Promise<NumericConcurrency> {
+    const clients = { old, new: await connectRelease(currentRelease, cluster) };
     const data = new NumericConcurrency(log, clients);
     await clients.old.logs.create(log, {});
     const records = jobs.map((job) => ({ key: job.split('/')[0] || undefined, value: Buffer.from(job) }));
@@ -81,11 +80,10 @@ export class NumericConcurrency implements BackedUpData {
       }),
     );
     await this.#clients.new.logs.delete(this.#log);
-    for (const client of Object.values(this.#clients)) await client.close();
+    await this.#clients.new.close();
   }
 
-  async requireRestored(restored: ProcessCluster): Promise<void> {
-    await using client = await connectRelease(currentRelease, restored);
+  async requireRestored(client: Commitlog): Promise<void> {
     await Promise.all(successions.map((each) => this.#finishJobs(client, each)));
   }
 

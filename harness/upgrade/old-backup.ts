@@ -1,29 +1,46 @@
-import { mkdir } from 'node:fs/promises';
+import { deepStrictEqual } from 'node:assert';
+import { cp, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Commitlog } from '@commitlog/client';
 import { ProcessCluster } from '../cluster/process-cluster.js';
-import { currentRelease, programOf, runRelease } from './release.js';
+import { namedLogs } from './named-logs.js';
+import { connectRelease, currentRelease, programOf, runRelease, valuesOf } from './release.js';
+import type { StoredData, Writer } from './stored-data.js';
+import type { WrittenData } from './written-data.js';
 
 const backup = 'old-backup';
 
-/** Data that the old release writes and backs up before the upgrade. */
-export interface BackedUpData {
-  /** Checks and changes the data while nodes of both releases run. */
-  work(): Promise<void>;
-  /** Checks the data in the upgraded cluster, and removes it. */
-  finish(): Promise<void>;
-  /** Checks that a cluster has the data as it was before the first call of `work`. */
-  requireRestored(restored: ProcessCluster): Promise<void>;
-}
-
-export async function backUp(cluster: ProcessCluster, release: string): Promise<void> {
+export async function backUp({ cluster, release }: Writer): Promise<void> {
   await runRelease(cluster, release, `backup ${backup}`);
 }
 
+/** The first release has no command for backups. Its users copy the directory of a stopped node. */
+export async function copyAsBackup(cluster: ProcessCluster): Promise<void> {
+  await cp(cluster.dataDir('n1'), join(cluster.dir, backup), { recursive: true });
+}
+
 /** This release restores the backup, and serves it with a cluster of its own. */
-export async function requireRestored(cluster: ProcessCluster, data: readonly BackedUpData[]): Promise<void> {
+export async function requireRestored(
+  cluster: ProcessCluster,
+  written: WrittenData,
+  data: readonly StoredData[],
+): Promise<void> {
   await withRestored(cluster, { name: 'restored', source: `../${backup}` }, async (restored) => {
-    for (const each of data) await each.requireRestored(restored);
+    await using client = await connectRelease(currentRelease, restored);
+    deepStrictEqual(await valuesOf(client, 'default', 'linearizable'), written.values);
+    for (const each of data) await each.requireRestored(client, restored);
   });
+}
+
+/** This release adds to the backup, and a restore then has all records that the cluster has. */
+export async function requireContinued(cluster: ProcessCluster, client: Commitlog): Promise<void> {
+  await runRelease(cluster, currentRelease, `backup ${backup}`);
+  const out = await runRelease(cluster, currentRelease, `restore ${backup} continued --node-id n1 --json`);
+  const { logs } = JSON.parse(out) as { logs: { log: string; records: number }[] };
+  for (const name of ['default', ...namedLogs]) {
+    const { length } = await valuesOf(client, name, 'linearizable');
+    deepStrictEqual({ name, records: logs.find(({ log }) => log === name)?.records }, { name, records: length });
+  }
 }
 
 interface RestoreSettings {

@@ -3,28 +3,24 @@ import type { Commitlog } from '@commitlog/client';
 import type { ProcessCluster } from '../cluster/process-cluster.js';
 import { sdkSettingsOf } from '../cluster/sdk.js';
 import { until } from '../cluster/waiting.js';
-import type { BackedUpData } from './old-backup.js';
-import { connectRelease, currentRelease, sdkOf } from './release.js';
+import { currentRelease, sdkOf } from './release.js';
+import type { Clients, StoredData, Writer } from './stored-data.js';
 
 /** The other clients of the test are `writer`, so these rates do not slow them down. */
 const subject = 'reader';
 const readBytesPerSecond = 1000;
 
 /** A quota of each kind. */
-export class Quotas implements BackedUpData {
+export class Quotas implements StoredData {
   readonly #cluster: ProcessCluster;
-  readonly #clients: readonly Commitlog[];
   #appendBytesPerSecond = 1_000_000;
 
-  private constructor(cluster: ProcessCluster, clients: readonly Commitlog[]) {
+  private constructor(cluster: ProcessCluster) {
     this.#cluster = cluster;
-    this.#clients = clients;
   }
 
-  /** @param release the directory of a release that has quotas, and that all nodes run */
-  static async write(cluster: ProcessCluster, release: string): Promise<Quotas> {
-    const old = await connectRelease(release, cluster);
-    const quotas = new Quotas(cluster, [old, await connectRelease(currentRelease, cluster)]);
+  static async write({ cluster, client: old }: Writer): Promise<Quotas> {
+    const quotas = new Quotas(cluster);
     await old.quotas.set('append', subject, quotas.#appendBytesPerSecond);
     await old.quotas.set('read', subject, readBytesPerSecond);
     await old.quotas.set('logs', 'limited/*', 1);
@@ -33,8 +29,8 @@ export class Quotas implements BackedUpData {
   }
 
   /** Checks the quotas with each SDK, and changes one. */
-  async work(): Promise<void> {
-    for (const client of this.#clients) {
+  async work({ all }: Clients): Promise<void> {
+    for (const client of all) {
       const { quotas } = await client.quotas.list();
       deepStrictEqual(quotas, [
         { kind: 'append', name: subject, limit: this.#appendBytesPerSecond },
@@ -47,18 +43,16 @@ export class Quotas implements BackedUpData {
     }
   }
 
-  async finish(): Promise<void> {
-    await this.work();
-    const client = this.#clients.at(-1)!;
+  async finish(clients: Clients): Promise<void> {
+    await this.work(clients);
+    const client = clients.successor;
     await this.#requireThrottled(client);
     for (const { kind, name } of (await client.quotas.list()).quotas) await client.quotas.delete(kind, name);
     await client.logs.delete('limited/first');
-    for (const each of this.#clients) await each.close();
   }
 
   /** Quotas are not part of a backup. */
-  async requireRestored(restored: ProcessCluster): Promise<void> {
-    await using client = await connectRelease(currentRelease, restored);
+  async requireRestored(client: Commitlog): Promise<void> {
     deepStrictEqual((await client.quotas.list()).quotas, []);
   }
 
@@ -67,7 +61,7 @@ export class Quotas implements BackedUpData {
     await using reader = await connect({ ...sdkSettingsOf(this.#cluster), tls: this.#cluster.tlsFiles(subject) });
     const stop = new AbortController();
     const read = async (): Promise<void> => {
-      for await (const _ of reader.read({ from: 'start', signal: stop.signal }));
+      for await (const _ of reader.log('default').read({ from: 'start', signal: stop.signal }));
     };
     // The log has megabytes, so only the abort ends the read.
     const reading = read().catch((error: unknown) => stop.signal.aborted || Promise.reject(error));

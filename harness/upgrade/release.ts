@@ -10,15 +10,24 @@ import { cached, runTool } from '../tools/cache.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-/** Data that one release writes, and another one continues with. */
-export interface Handover {
-  /** Of its logs and its group. */
-  readonly name: string;
-  /** The directory of the release that writes it. All nodes run it. */
-  readonly from: string;
-  /** The directory of the release that continues. */
-  readonly to: string;
-}
+/** The protocol number of the first release that has each thing. */
+export const since = {
+  namedLogs: 11,
+  backups: 11,
+  partitionedLogs: 14,
+  groupsInBackups: 14,
+  /** Also Kafka's clients. */
+  compaction: 14,
+  growth: 15,
+  groupProgress: 16,
+  archive: 16,
+  /** Also quotas, restore points, and workers that share a log. */
+  transactions: 17,
+  journal: 17,
+  /** The SDK takes durations as text. Before, it took numbers. */
+  units: 17,
+  progressInBackups: 18,
+} as const;
 
 /**
  * Makes a released commit runnable, once: its files, dependencies and bundles, in a cache directory
@@ -64,18 +73,14 @@ export function sdkOf(release: string): ReturnType<typeof loadSdk> {
   return loadSdk(sdkUrlOf(release));
 }
 
-/** Whether the SDK of a runnable release takes durations as text. Before 0.4.0, it took numbers. */
-export async function takesUnits(release: string): Promise<boolean> {
-  return (await protocolOf(release)) >= 17;
-}
-
 /** Connects the SDK of a runnable release to all nodes of a cluster. */
 export async function connectRelease(
   release: string,
   cluster: ProcessCluster,
   { deadlineMs }: { readonly deadlineMs?: number } = { deadlineMs: 60_000 },
 ): Promise<Commitlog> {
-  const deadline: object = (await takesUnits(release)) ? { deadline: `${deadlineMs}ms` } : { deadlineMs };
+  const deadline: object =
+    (await protocolOf(release)) >= since.units ? { deadline: `${deadlineMs}ms` } : { deadlineMs };
   return await (await sdkOf(release)).connect({ ...sdkSettingsOf(cluster), ...(deadlineMs !== undefined && deadline) });
 }
 

@@ -1,49 +1,57 @@
 import { deepStrictEqual } from 'node:assert';
-import { protocolNumbers } from '@commitlog/api/peer';
-import type { ProcessCluster } from '../cluster/process-cluster.js';
+import type { Commitlog } from '@commitlog/client';
 import { judge } from '../faults/judge.js';
 import { RecordedLoad } from '../faults/recorded-load.js';
-import { crashAndReplace } from './journal-crash.js';
+import { crashWithJournals, requireReplayed } from './journal-crash.js';
 import { NumericConcurrency } from './numeric-concurrency.js';
-import type { BackedUpData } from './old-backup.js';
-import { currentRelease, protocolOf } from './release.js';
-import { replace, startAllWith, statusOf } from './replacement.js';
+import { currentRelease } from './release.js';
+import { replace, startAllWith, statusOf, stopAll } from './replacement.js';
 import { SharedKeys } from './shared-keys.js';
+import type { StoredData, Writer } from './stored-data.js';
 import { Transactions } from './transactions.js';
 import { WorkerProgress } from './worker-progress.js';
 import { requireProducersKnown, type WrittenData } from './written-data.js';
 
 export interface RollbackSettings {
-  /** The directory of the release that all nodes run before and afterwards. */
-  readonly release: string;
+  /** The release that all nodes run before and afterwards. */
+  readonly writer: Writer;
   readonly written: WrittenData;
   /** This release changes these, and the old one continues with them. */
-  readonly data: readonly BackedUpData[];
+  readonly data: readonly StoredData[];
+  /** The SDK of this release. */
+  readonly current: Commitlog;
 }
 
 /**
- * Runs this release on all nodes under load, with `upgrade.finalize: manual`, and takes it back. If
- * the old release has a journal, each release also starts once on the journals of the other.
+ * Runs this release on all nodes under load, without finalizing, and takes it back. Each release
+ * also starts once on the journals of the other.
  *
  * @throws Error if the old release does not serve everything again
  */
 export async function upgradeAndRollBack(
-  cluster: ProcessCluster,
-  { release, written, data }: RollbackSettings,
+  { writer, written, data, current }: RollbackSettings,
   say: (step: string) => void,
 ): Promise<void> {
-  const protocol = await protocolOf(release);
-  const hasJournal = protocol >= protocolNumbers.journal;
-  say(`all nodes run this release${hasJournal ? ' after a crash' : ''}, and keep the protocol number`);
-  await (hasJournal ? crashAndReplace(cluster, release, currentRelease) : upgradeAtOnce(cluster));
-  for (const each of data) await each.work();
-  const handedBack = await writeForOldRelease(cluster, release);
-  if (hasJournal) {
-    say('all nodes go back after a crash, and are upgraded again');
-    await crashAndReplace(cluster, currentRelease, release);
-    for (const each of handedBack) await each.work();
-    await upgradeAtOnce(cluster);
-  }
+  const { cluster, release, protocol, client: old } = writer;
+  const forward = { successor: current, all: [old, current] };
+  const back = { successor: old, all: [current, old] };
+  const crashAndReplace = async (from: string, to: string): Promise<void> => {
+    const journaled = await crashWithJournals(cluster, from);
+    await startAllWith(cluster, to);
+    await requireReplayed(current, journaled);
+  };
+
+  say('all nodes run this release after a crash, and keep the protocol number');
+  await crashAndReplace(release, currentRelease);
+  for (const each of data) await each.work(forward);
+  const handedBack = await writeForOldRelease(writer, current);
+  say('all nodes go back after a crash, and are upgraded again');
+  await crashAndReplace(currentRelease, release);
+  for (const each of handedBack) await each.work(back);
+  // This is quicker than the rolling upgrade, which is tested later.
+  await stopAll(cluster);
+  await startAllWith(cluster, currentRelease);
+
   const load = await RecordedLoad.onDefault(cluster, { writers: 4, recordsPerBatch: 10 });
   await load.acknowledge(1000);
   deepStrictEqual((await statusOf(cluster)).protocol, protocol, 'expected the old protocol number');
@@ -60,29 +68,19 @@ export async function upgradeAndRollBack(
   const { passed, problems } = judge(load.history);
   if (!passed) throw new Error(`the rollback has failed: ${problems.join('; ')}`);
   await requireProducersKnown(cluster, written);
-  for (const each of handedBack) await each.finish();
-  for (const each of data) await each.work();
+  for (const each of handedBack) await each.finish(back);
+  for (const each of data) await each.work(forward);
 }
 
 /** This release leaves work unfinished, which the old one must complete. */
-async function writeForOldRelease(cluster: ProcessCluster, release: string): Promise<BackedUpData[]> {
-  const protocol = await protocolOf(release);
-  const back = { from: currentRelease, to: release };
-  const data: BackedUpData[] = [await WorkerProgress.write(cluster, { name: 'rolled-back', ...back })];
-  if (protocol >= protocolNumbers.groupShares)
-    data.push(await SharedKeys.write(cluster, { name: 'rolled-back-shares', ...back }));
-  if (await NumericConcurrency.concerns(release))
-    data.push(await NumericConcurrency.write(cluster, release, 'rolled-back-numeric'));
-  if (protocol >= protocolNumbers.transactions) {
-    const transactions = await Transactions.write(cluster, { name: 'rolled-back-transfers', ...back });
-    await transactions.open();
-    data.push(transactions);
-  }
-  return data;
-}
-
-/** This is quicker than the rolling upgrade, which is tested later. */
-async function upgradeAtOnce(cluster: ProcessCluster): Promise<void> {
-  await Promise.all(cluster.nodes.map((node) => cluster.signal(node, 'SIGTERM')));
-  await startAllWith(cluster, currentRelease);
+async function writeForOldRelease(old: Writer, current: Commitlog): Promise<StoredData[]> {
+  const writer = { ...old, release: currentRelease, client: current };
+  const data: StoredData[] = [
+    await WorkerProgress.write(writer, 'rolled-back'),
+    await SharedKeys.write(writer, 'rolled-back-shares'),
+  ];
+  if (NumericConcurrency.concerns(old.protocol)) data.push(await NumericConcurrency.write(old, 'rolled-back-numeric'));
+  const transactions = await Transactions.write(writer, 'rolled-back-transfers');
+  await transactions.open(current);
+  return [...data, transactions];
 }

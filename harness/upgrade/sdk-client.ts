@@ -3,6 +3,8 @@ import type { ProcessCluster } from '../cluster/process-cluster.js';
 import type { HistoryEvent } from '../faults/history.js';
 import { connectRelease } from './release.js';
 
+type Log = ReturnType<Commitlog['log']>;
+
 /**
  * An application that appends and reads through the SDK of some release, and notes what it sees.
  */
@@ -15,11 +17,12 @@ export class SdkClient {
   readonly #stopped = new AbortController();
   readonly #finished: Promise<unknown>;
 
-  private constructor(name: string, log: Commitlog, history: HistoryEvent[]) {
+  private constructor(name: string, client: Commitlog, history: HistoryEvent[]) {
+    const log = client.log('default');
     const noted = (work: Promise<void>): Promise<void> =>
       work.catch((error: unknown) => void this.errors.push(`${name}: ${error}`));
     const work = [this.#append(name, log, history), this.#read(name, log, history)];
-    this.#finished = Promise.all(work.map(noted)).then(() => log.close());
+    this.#finished = Promise.all(work.map(noted)).then(() => client.close());
   }
 
   /** @param release the directory of the release whose SDK is used */
@@ -29,8 +32,7 @@ export class SdkClient {
     cluster: ProcessCluster,
     history: HistoryEvent[],
   ): Promise<SdkClient> {
-    const log = await connectRelease(release, cluster, {});
-    return new SdkClient(name, log, history);
+    return new SdkClient(name, await connectRelease(release, cluster, {}), history);
   }
 
   /** Resolves when every append was answered. */
@@ -39,7 +41,7 @@ export class SdkClient {
     await this.#finished;
   }
 
-  async #append(client: string, log: Commitlog, history: HistoryEvent[]): Promise<void> {
+  async #append(client: string, log: Log, history: HistoryEvent[]): Promise<void> {
     for (let number = 0; !this.#stopped.signal.aborted; number += 1) {
       const value = `${client} ${number}`;
       const startMs = performance.now();
@@ -49,7 +51,7 @@ export class SdkClient {
     }
   }
 
-  async #read(client: string, log: Commitlog, history: HistoryEvent[]): Promise<void> {
+  async #read(client: string, log: Log, history: HistoryEvent[]): Promise<void> {
     const { signal } = this.#stopped;
     try {
       for await (const { offset, value } of log.read({ from: 'end', follow: true, signal })) {

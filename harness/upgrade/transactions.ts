@@ -2,10 +2,9 @@ import { deepStrictEqual } from 'node:assert';
 import type { Commitlog } from '@commitlog/client';
 import kafkajs, { type Kafka, type Producer, type Transaction } from 'kafkajs';
 import { kafkajsOf, patientKafkajs, whileConnected } from '../cluster/kafka-access.js';
-import type { ProcessCluster } from '../cluster/process-cluster.js';
 import { eventually } from '../cluster/waiting.js';
-import type { BackedUpData } from './old-backup.js';
-import { connectRelease, currentRelease, type Handover, valuesOf } from './release.js';
+import { valuesOf } from './release.js';
+import type { Clients, StoredData, Writer } from './stored-data.js';
 
 /** No transaction times out during the test. */
 const timeoutMs = 1_800_000;
@@ -17,76 +16,68 @@ const stableValues = ['committed', 'after the abort'];
  * Two logs with a committed transaction, an aborted one, and two that stay open while the nodes are
  * replaced. Afterwards, its producer commits one of these, and an operator aborts the other.
  */
-export class Transactions implements BackedUpData {
+export class Transactions implements StoredData {
   readonly #name: string;
   /** One log in a shared group, and one with its own. */
   readonly #logs: readonly string[];
   readonly #kafka: Kafka;
-  readonly #writer: Commitlog;
-  readonly #successor: Commitlog;
   readonly #producers: Producer[] = [];
   #toCommit: Transaction | undefined;
   /** The open transactions, as the release that began them lists them. */
   #listed: readonly object[] = [];
 
-  private constructor(name: string, kafka: Kafka, writer: Commitlog, successor: Commitlog) {
+  private constructor(name: string, kafka: Kafka) {
     this.#name = name;
     this.#logs = [`${name}-small`, `${name}-own`];
     this.#kafka = kafka;
-    this.#writer = writer;
-    this.#successor = successor;
   }
 
   /** Writes the transactions that end at once. Call {@link open} next. */
-  static async write(cluster: ProcessCluster, { name, from, to }: Handover): Promise<Transactions> {
-    const writer = await connectRelease(from, cluster);
-    const kafka = await kafkajsOf(cluster, patientKafkajs);
-    const data = new Transactions(name, kafka, writer, await connectRelease(to, cluster));
+  static async write({ cluster, client: writer }: Writer, name: string): Promise<Transactions> {
+    const data = new Transactions(name, await kafkajsOf(cluster, patientKafkajs));
     for (const [at, log] of data.#logs.entries()) await writer.logs.create(log, { replicas: at === 0 ? 3 : 5 });
     await writer.transaction(data.#logs.map((log) => ({ log, records: [{ value: Buffer.from('committed') }] })));
     await (await data.#begin('aborted')).abort();
-    await data.#append('after the abort');
+    await data.#append(writer, 'after the abort');
     return data;
   }
 
   /** From now on, a backup of the cluster waits until {@link finish} has ended. */
-  async open(): Promise<void> {
+  async open(writer: Commitlog): Promise<void> {
     this.#toCommit = await this.#begin('to-commit');
     const topics = [{ topic: this.#logs[0]!, partitions: [{ partition: 0, offset: '1' }] }];
     await this.#toCommit.sendOffsets({ consumerGroupId: this.#name, topics });
     await this.#begin('to-abort');
-    await this.#append('behind the open ones');
+    await this.#append(writer, 'behind the open ones');
     await eventually(async () => {
-      this.#listed = await this.#unfinished(this.#writer);
+      this.#listed = await this.#unfinished(writer);
       deepStrictEqual(this.#listed.length, 2);
     });
-    await this.work();
+    await this.work({ successor: writer, all: [writer] });
   }
 
-  async work(): Promise<void> {
-    for (const client of [this.#writer, this.#successor]) {
+  async work({ all }: Clients): Promise<void> {
+    for (const client of all) {
       deepStrictEqual(await this.#unfinished(client), this.#listed);
       await this.#requireValues(client, stableValues);
     }
     deepStrictEqual(await this.#groupOffset(), '-1');
   }
 
-  async finish(): Promise<void> {
-    await this.work();
+  async finish(clients: Clients): Promise<void> {
+    const { successor, all } = clients;
+    await this.work(clients);
     await this.#toCommit!.commit();
-    await this.#successor.transactions.abort(`${this.#name}-to-abort`);
-    for (const client of [this.#writer, this.#successor])
-      await this.#requireValues(client, [...stableValues, 'to-commit', 'behind the open ones']);
-    await eventually(async () => deepStrictEqual(await this.#unfinished(this.#successor), []));
+    await successor.transactions.abort(`${this.#name}-to-abort`);
+    for (const client of all) await this.#requireValues(client, [...stableValues, 'to-commit', 'behind the open ones']);
+    await eventually(async () => deepStrictEqual(await this.#unfinished(successor), []));
     deepStrictEqual(await this.#groupOffset(), '1');
     for (const producer of this.#producers) await producer.disconnect();
-    await this.#successor.groups.delete(this.#name);
-    for (const log of this.#logs) await this.#successor.logs.delete(log);
-    for (const client of [this.#writer, this.#successor]) await client.close();
+    await successor.groups.delete(this.#name);
+    for (const log of this.#logs) await successor.logs.delete(log);
   }
 
-  async requireRestored(restored: ProcessCluster): Promise<void> {
-    await using client = await connectRelease(currentRelease, restored);
+  async requireRestored(client: Commitlog): Promise<void> {
     await this.#requireValues(client, stableValues);
   }
 
@@ -104,8 +95,8 @@ export class Transactions implements BackedUpData {
     return transaction;
   }
 
-  async #append(value: string): Promise<void> {
-    for (const log of this.#logs) await this.#writer.log(log).append(Buffer.from(value));
+  async #append(writer: Commitlog, value: string): Promise<void> {
+    for (const log of this.#logs) await writer.log(log).append(Buffer.from(value));
   }
 
   /** A linearizable read would wait for the open transactions, and any other may lag behind. */

@@ -1,10 +1,8 @@
 import { deepStrictEqual } from 'node:assert';
-import { protocolNumbers } from '@commitlog/api/peer';
 import type { Commitlog, GroupLogDescription } from '@commitlog/client';
-import type { ProcessCluster } from '../cluster/process-cluster.js';
 import { eventually } from '../cluster/waiting.js';
-import type { BackedUpData } from './old-backup.js';
-import { connectRelease, currentRelease, type Handover, protocolOf, sdkOf, takesUnits } from './release.js';
+import { sdkOf, since } from './release.js';
+import type { Clients, StoredData, Writer } from './stored-data.js';
 
 /** No delay of this length ends during the test. */
 const hourMs = 3_600_000;
@@ -17,12 +15,8 @@ type Handler = (job: string, attempt: number) => void;
  * attempts, and one that waits for a retry. No worker runs while the nodes are replaced, so the
  * next one gets the progress exactly as the other release has stored it.
  */
-export class WorkerProgress implements BackedUpData {
+export class WorkerProgress implements StoredData {
   readonly #name: string;
-  readonly #writer: Commitlog;
-  readonly #successor: Commitlog;
-  /** The successor's setting for the delay of retries. */
-  readonly #laterRetry: object;
   /** Number of jobs in the log. */
   #count = 0;
   /** When the next attempt of `delayed/1` is due, in ms since 1970. */
@@ -30,17 +24,14 @@ export class WorkerProgress implements BackedUpData {
   /** The progress in the writer's backup. Releases up to 0.4.0 copy only the cursor. */
   #backedUp: Pick<GroupLogDescription, 'front' | 'waitingLanes'> = {};
 
-  private constructor(name: string, writer: Commitlog, successor: Commitlog, laterRetry: object) {
+  private constructor(name: string) {
     this.#name = name;
-    this.#writer = writer;
-    this.#successor = successor;
-    this.#laterRetry = laterRetry;
   }
 
-  static async write(cluster: ProcessCluster, { name, from, to }: Handover): Promise<WorkerProgress> {
-    const writer = await connectRelease(from, cluster);
-    const progress = new WorkerProgress(name, writer, await connectRelease(to, cluster), await retryOf(to, hourMs));
-    const { retryLater } = await sdkOf(from);
+  static async write({ release, protocol, client: writer }: Writer, name: string): Promise<WorkerProgress> {
+    const progress = new WorkerProgress(name);
+    const { retryLater } = await sdkOf(release);
+    const retryOf = protocol >= since.units ? retryAfter : (ms: number) => ({ retryMs: { first: ms, max: ms } });
     const calls = new Set<string>();
     const handler: Handler = (job, attempt) => {
       calls.add(`${job} attempt ${attempt}`);
@@ -49,66 +40,58 @@ export class WorkerProgress implements BackedUpData {
       if (!job.startsWith('done/')) throw new Error(`${job} fails`);
     };
     await writer.logs.create(name, {});
-    await progress.#add(['done/1', 'flaky/1', 'done/2', 'flaky/2']);
-    await runWorker(writer, name, await retryOf(from, 10), handler, () =>
-      deepStrictEqual(calls.has('flaky/1 attempt 3'), true),
-    );
-    await progress.#add(['delayed/1', 'delayed/2', 'done/3']);
-    await runWorker(writer, name, await retryOf(from, hourMs), handler, async () => {
+    await progress.#add(writer, ['done/1', 'flaky/1', 'done/2', 'flaky/2']);
+    await runWorker(writer, name, retryOf(10), handler, () => deepStrictEqual(calls.has('flaky/1 attempt 3'), true));
+    await progress.#add(writer, ['delayed/1', 'delayed/2', 'done/3']);
+    await runWorker(writer, name, retryOf(hourMs), handler, async () => {
       const { lastFailure } = await statusOf(writer, name);
       deepStrictEqual([lastFailure?.offset, calls.has('done/3 attempt 1')], [4, true]);
       progress.#retryAtMs = lastFailure!.retryAtMs!;
     });
-    await progress.work();
-    if ((await protocolOf(from)) >= protocolNumbers.restoredLetters)
-      progress.#backedUp = { front: progress.#count, waitingLanes: 2 };
+    await progress.work({ successor: writer, all: [writer] });
+    if (protocol >= since.progressInBackups) progress.#backedUp = { front: progress.#count, waitingLanes: 2 };
     return progress;
   }
 
-  async work(): Promise<void> {
-    for (const client of [this.#writer, this.#successor]) {
+  async work({ all }: Clients): Promise<void> {
+    for (const client of all) {
       const { cursor, front, waitingLanes } = await statusOf(client, this.#name);
       deepStrictEqual({ cursor, front, waitingLanes }, { cursor: 1, front: this.#count, waitingLanes: 2 });
     }
   }
 
-  async finish(): Promise<void> {
-    await this.work();
-    await this.#add(['done/4']);
+  async finish(clients: Clients): Promise<void> {
+    const { successor } = clients;
+    await this.work(clients);
+    await this.#add(successor, ['done/4']);
     const calls: string[] = [];
     const handler: Handler = (job, attempt) => void calls.push(`${job} attempt ${attempt}`);
-    await runWorker(this.#successor, this.#name, this.#laterRetry, handler, async () => {
-      const { cursor, front, wait } = await statusOf(this.#successor, this.#name);
+    await runWorker(successor, this.#name, retryAfter(hourMs), handler, async () => {
+      const { cursor, front, wait } = await statusOf(successor, this.#name);
       deepStrictEqual(
         { cursor, front, reason: wait?.reason, untilMs: wait?.untilMs },
         { cursor: 4, front: this.#count, reason: 'retry', untilMs: this.#retryAtMs },
       );
     });
     deepStrictEqual(calls.toSorted(), ['done/4 attempt 1', 'flaky/1 attempt 3', 'flaky/2 attempt 1']);
-    await this.#successor.groups.delete(this.#name);
-    await this.#successor.logs.delete(this.#name);
-    for (const client of [this.#writer, this.#successor]) await client.close();
+    await successor.groups.delete(this.#name);
+    await successor.logs.delete(this.#name);
   }
 
-  async requireRestored(restored: ProcessCluster): Promise<void> {
-    await using client = await connectRelease(currentRelease, restored);
+  async requireRestored(client: Commitlog): Promise<void> {
     const { cursor, front, waitingLanes } = await statusOf(client, this.#name);
     deepStrictEqual([cursor, front, waitingLanes], [1, this.#backedUp.front, this.#backedUp.waitingLanes]);
   }
 
-  async #add(jobs: readonly string[]): Promise<void> {
-    await this.#writer
-      .log(this.#name)
-      .appendBatch(jobs.map((job) => ({ key: job.split('/')[0]!, value: Buffer.from(job) })));
+  async #add(client: Commitlog, jobs: readonly string[]): Promise<void> {
+    await client.log(this.#name).appendBatch(jobs.map((job) => ({ key: job.split('/')[0]!, value: Buffer.from(job) })));
     this.#count += jobs.length;
   }
 }
 
-/** The setting for one fixed delay between attempts, in the form that a release takes. */
-async function retryOf(release: string, ms: number): Promise<object> {
-  return (await takesUnits(release))
-    ? { retry: { first: `${ms}ms`, max: `${ms}ms` } }
-    : { retryMs: { first: ms, max: ms } };
+/** The setting for one fixed delay between attempts. */
+function retryAfter(ms: number): object {
+  return { retry: { first: `${ms}ms`, max: `${ms}ms` } };
 }
 
 /** Runs a worker until `check` throws no error, and closes it, which saves its progress. */

@@ -16,6 +16,8 @@ export interface WrittenData {
   readonly endOffset: bigint;
   /** Of all batches from the start to the end. */
   readonly sha256: string;
+  /** Of all records from the start to the end. */
+  readonly values: readonly string[];
   /** The last batch of a producer, and its offset. Sent again, it must be recognised. */
   readonly lastBatch: { readonly bytes: () => Buffer; readonly offset: bigint };
 }
@@ -30,7 +32,7 @@ export async function writeData(cluster: ProcessCluster): Promise<WrittenData> {
   const producers = await Promise.all(['one', 'two'].map((name) => log.openProducer({ log: '', name })));
   const bytesOf = (number: number) => (): Buffer => {
     const { producerId, epoch } = producers[number % 2]!;
-    const value = Buffer.alloc(batchBytes, `${number} `);
+    const value = recordValue(number);
     const baseSequence = Math.floor(number / 2);
     return encodeBatch([{ value }], { producerId: Number(producerId), producerEpoch: epoch, baseSequence });
   };
@@ -45,7 +47,13 @@ export async function writeData(cluster: ProcessCluster): Promise<WrittenData> {
   await cluster.leader(3);
   const { startOffset, endOffset } = await admin.getLogInfo({ log: '' });
   const sha256 = await digestOf(cluster, leader, startOffset, endOffset);
-  return { startOffset, endOffset, sha256, lastBatch: { bytes: bytesOf(batches - 1), offset: last.baseOffset } };
+  const values = Array.from({ length: batches }, (_, number) => `${recordValue(number)}`).slice(Number(startOffset));
+  const lastBatch = { bytes: bytesOf(batches - 1), offset: last.baseOffset };
+  return { startOffset, endOffset, sha256, values, lastBatch };
+}
+
+function recordValue(number: number): Buffer {
+  return Buffer.alloc(batchBytes, `${number} `);
 }
 
 /** @throws Error when a node, which runs another release by now, does not have all of it */
