@@ -1,7 +1,7 @@
 /*
- * This release cannot work with nodes whose cluster uses a protocol number below `peerProtocol.min`.
- * So a node opens a data directory with such a number only once those nodes have stopped, and then
- * raises the number, after which their release refuses the directory.
+ * This release cannot work with nodes that use a protocol number below `peerProtocol.min`. So a
+ * node opens a data directory with such a number only once those nodes have stopped. It then raises
+ * the number, after which their release refuses the directory.
  */
 
 import { ApiError, defaultLog } from '@commitlog/api';
