@@ -5,7 +5,7 @@ import { currentRelease, runRelease, since, valuesOf } from './release.js';
 import type { Clients, StoredData, Writer } from './stored-data.js';
 
 /** By their names: a log in a shared group, and one with a group of its own. */
-const replicasOf = { small: 3, own: 5 };
+const replicasOf = { small: 3, own: 5 } as const;
 
 /** These logs stay until the end of the test. */
 export const namedLogs: readonly string[] = Object.keys(replicasOf);
@@ -22,7 +22,7 @@ export class NamedLogs implements StoredData {
   }
 
   static async write({ cluster, release, protocol, client }: Writer): Promise<NamedLogs> {
-    for (const [name, replicas] of Object.entries({ ...replicasOf, deleted: 3 })) {
+    for (const [name, replicas] of Object.entries({ ...replicasOf, deleted: 3 } as const)) {
       await client.logs.create(name, { replicas });
       await client.log(name).append(Buffer.from('old'));
     }
