@@ -8,7 +8,7 @@ import { isPassing, toCommitlogError } from '../src/failures.js';
 import type { History } from './history.js';
 import { LetterBroker } from './letter-broker.js';
 import type { Logs } from './logs.js';
-import { type Plan, sharesFromMs } from './plan.js';
+import type { Plan } from './plan.js';
 import { SimulatedProcess } from './process.js';
 import { type StoreModel, StoreView } from './store-model.js';
 
@@ -143,9 +143,7 @@ export class Coordinators {
         appendTimeAt: async () => 0,
       },
       security: 'insecure',
-      isUpgraded: () => world.nowMs >= world.plan.upgradedMs,
-      storesProgress: () => world.nowMs >= world.plan.storesProgressMs,
-      hasShares: (by) => world.nowMs >= sharesFromMs(world.plan, by),
+      features: { has: () => world.nowMs >= world.plan.upgradedMs },
       clock: process.clock,
       logger: {
         debug() {},

@@ -1,4 +1,3 @@
-import type { LaneKind } from '@commitlog/api/client';
 import { SeededRandom } from '@commitlog/simulation';
 import type { WorkerSettings } from '../src/public/consumer.js';
 import type { StoreViewPlan } from './store-model.js';
@@ -47,15 +46,8 @@ export interface Plan extends StoreViewPlan {
   readonly rounds: number;
   /** Factor for the frequency of faults; 1 is the usual frequency. */
   readonly faultRate: number;
-  /** When the coordinators begin to store cursors together, in ms. */
+  /** When coordinators begin to store shares and kept jobs with lanes `key-or-record`, in ms. */
   readonly upgradedMs: number;
-  /** When they begin to store progress, in ms. Shares begin later: see {@link sharesFromMs}. */
-  readonly storesProgressMs: number;
-}
-
-/** When the coordinators begin to store shares and kept jobs with these lanes. */
-export function sharesFromMs({ storesProgressMs }: Plan, by: LaneKind | undefined): number {
-  return (by === 'key-or-record' ? 3 : 2) * storesProgressMs;
 }
 
 /** The generator of a seed, from which those of each purpose are forked. */
@@ -87,7 +79,7 @@ export function drawPlan(seed: string): Plan {
     otherFormatRate: 0,
     limits: {},
     retryMs: { first: 20, max: 200 },
-    storesProgressMs: 0,
+    upgradedMs: 0,
     processes: random.pick([2, 3, 4]),
     membersPerProcess: random.pick([1, 1, 2]),
     logs: random.pick(inputCounts.length > 0 ? [1, 1, 1] : [1, 3, 6]),
@@ -115,8 +107,6 @@ export function drawPlan(seed: string): Plan {
         [30, 60],
       ]),
     faultRate: random.pick([0.3, 1, 2]),
-    // Drawn from its own generator, so that the other choices of each seed stay the same.
-    upgradedMs: randomOf(seed).fork('upgrade').pick([0, 0, 10_000]),
   };
 }
 
@@ -152,6 +142,6 @@ export function drawLanePlan(seed: string): Plan {
     maxAttempts: hasSeeks ? 1000 : random.pick([2, 4]),
     poisonEvery: 0,
     ...((hasSeeks || random.chance(0.5)) && { crashOffset: undefined, hangOffset: undefined }),
-    storesProgressMs: random.pick([0, 0, 6000]),
+    upgradedMs: random.pick([0, 0, 18_000]),
   };
 }

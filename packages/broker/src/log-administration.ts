@@ -1,5 +1,4 @@
 import { ApiError, type logsV1, offsetOutOfRange, requireLogName, trimBlocked } from '@commitlog/api';
-import type { Features } from '@commitlog/api/peer';
 import {
   type Catalog,
   type CatalogEntry,
@@ -32,7 +31,7 @@ import type { Compacting, CompactOptions, LogInfo } from './calls/read-types.js'
 import { partitionedAdministration } from './partitioned-administration.js';
 import type { LogReader } from './reads/log-reader.js';
 import { blockingOf } from './reads/stable-end.js';
-import { needsUpgrade, withApiErrors } from './routing/errors.js';
+import { withApiErrors } from './routing/errors.js';
 import type { LogRouter } from './routing/log-router.js';
 import { missingLog } from './routing/missing-log.js';
 import { isPartitioned, type NameOwner } from './routing/name-resolver.js';
@@ -41,7 +40,6 @@ import type { Logs } from './routing/routes.js';
 export interface LogAdministrationComponents {
   /** `undefined` until every node knows more than one log. */
   readonly logs: () => Pick<Logs, 'catalog'> | undefined;
-  readonly features: Features;
   readonly router: Pick<LogRouter, 'read' | 'lead'>;
   readonly reader: Pick<LogReader, 'bounds'>;
   readonly clock: Clock;
@@ -110,10 +108,6 @@ export class LogAdministration {
     naming: Naming = {},
   ): Promise<CatalogLog> {
     const name = this.#permissions.require('admin', log);
-    // Older nodes would accept records of another type.
-    if (Object.keys(purpose).length > 0 && !this.#with.features.has('requests')) {
-      throw needsUpgrade('types and times to live of logs');
-    }
     const options = { ...naming, mayReplacePartition: true, signal: this.#caller.signal };
     return await withCatalog(() => this.#catalog.create(name, settings, purpose, options), name);
   }
@@ -206,7 +200,7 @@ export class LogAdministration {
   async trim(call: Omit<Call, 'entry'>, to: number | 'end', options: TrimOptions = {}): Promise<number> {
     const log = this.#permissions.require('admin', call.log);
     const before = to === 'end' ? (await this.#with.reader.bounds(log, this.#caller, call)).endOffset : to;
-    const isExact = options.isExact && this.#with.features.has('exactTrims');
+    const { isExact } = options;
     return await this.#with.router.lead(log, this.#caller, {
       ...call,
       here: (replica) => {
@@ -231,7 +225,6 @@ export class LogAdministration {
   async compact(call: Omit<Call, 'entry'>, options: CompactOptions = {}): Promise<Compacting> {
     const { since, onlyStatus = false } = options;
     const log = onlyStatus ? this.#permissions.requireAny(call.log) : this.#permissions.require('admin', call.log);
-    if (!this.#with.features.has('compaction')) throw needsUpgrade('runs of compaction');
     return await this.#with.router.lead<Compacting>(log, this.#caller, {
       ...call,
       here: async (replica, found) => {
@@ -282,8 +275,6 @@ export class LogAdministration {
       const message = `log_id: expected the id of a deleted log, got ${JSON.stringify(id.slice(0, 64))}: list the deleted logs`;
       throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'log_id' } });
     }
-    // An older node would leave the records of a small log in the shared files.
-    if (!this.#with.features.has('purges')) throw needsUpgrade('purges of deleted logs');
     return await withCatalog(() => this.#catalog.purge({ id, name }, { signal: this.#caller.signal }), name);
   }
 

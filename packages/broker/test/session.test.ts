@@ -1,9 +1,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ChannelCredentials } from '@commitlog/api';
-import { featuresOf } from '@commitlog/api/peer';
 import { MemoryCatalog } from '@commitlog/catalog/test/records/memory-catalog.js';
 import { Forwarding } from '@commitlog/cluster';
-import { compressBatch, encodeBatch } from '@commitlog/record';
+import { encodeBatch } from '@commitlog/record';
 import { ReplicatedLogError } from '@commitlog/replicated-log';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
@@ -12,35 +11,12 @@ import { brokerWith, caller, readAll } from './test-broker.js';
 
 const leading = { member: { isLeader: true }, proposeAppends() {} };
 
-it.each([
-  ['a client without the permission `join`', 4, 'PERMISSION_DENIED', '"ann" may not join the consumer group "billing"'],
-  ['while a node runs an older release', 3, 'FAILED_PRECONDITION', 'consumer groups need a finished upgrade'],
-])('refuses to open a producer of a consumer group for %s', async (_whom, protocol, code, message) => {
+it('refuses to open a producer of a consumer group without the permission `join`', async () => {
   const mayUse = (name: string) => name !== 'billing';
-  const session = brokerWith({ features: featuresOf(() => protocol) }).session({ ...caller, mayUse });
+  const session = brokerWith({}).session({ ...caller, mayUse });
   const opening = session.openProducer({ log: '' }, { name: 'input', group: 'billing' });
-  await expect(opening).rejects.toMatchObject({ code, message: expect.stringContaining(message) });
-});
-
-it('refuses compressed batches until all nodes know them', async () => {
-  const batch = compressBatch(encodeBatch([{ value: Buffer.alloc(1000) }]));
-  const main = { ...leading, append: async () => ({ baseOffset: 3 }) };
-  const appendUnder = (protocol: number, log: string) =>
-    brokerWith({ features: featuresOf(() => protocol), main })
-      .session(caller)
-      .append({ log }, batch);
-  for (const log of ['', 'orders.dead']) await expect(appendUnder(7, log)).rejects.toThrow('need a finished upgrade');
-  expect(await appendUnder(8, '')).toEqual({ baseOffset: 3 });
-});
-
-it("refuses Kafka's producers until all nodes know them", async () => {
-  const main = { ...leading, append: async (_batch: Buffer, options: object) => options };
-  const appendUnder = (protocol: number) =>
-    brokerWith({ features: featuresOf(() => protocol), main })
-      .session(caller)
-      .append({ log: '' }, encodeBatch([{ value: Buffer.from('tea') }]), { registersProducer: true });
-  await expect(appendUnder(12)).rejects.toThrow('need a finished upgrade');
-  expect(await appendUnder(13)).toMatchObject({ registersProducer: true });
+  const message = expect.stringContaining('"ann" may not join the consumer group "billing"');
+  await expect(opening).rejects.toMatchObject({ code: 'PERMISSION_DENIED', message });
 });
 
 it('checks the permission before the lookup, and audits each denial', async () => {

@@ -1,4 +1,5 @@
 import { defaultLog } from '@commitlog/api';
+import type { Features } from '@commitlog/api/peer';
 import type { SystemStore } from '@commitlog/cluster';
 import type { LimitUse } from '@commitlog/cluster/internal';
 import { pagesOf, revisionOf } from '@commitlog/cluster/internal';
@@ -73,18 +74,8 @@ export interface SystemCatalogComponents
     SettingsComponents {
   /** Limits the number of logs. Default: the usual limits. */
   readonly count?: LogCount;
-  /** Whether all nodes know the records of partitioned logs. Default: true. */
-  readonly isPartitioning?: () => boolean;
-  /** Whether all nodes know logs that grow. Default: true. */
-  readonly hasGrowth?: () => boolean;
-  /** Whether all nodes know the placement of keys. Default: true. */
-  readonly hasKeyPlacement?: () => boolean;
-  /** Whether all nodes know logs that are restored. Default: true. */
-  readonly hasRestores?: () => boolean;
-  /** @internal Whether all nodes can restore the dead letters of such logs. Default: true. */
-  readonly hasRestoredLetters?: () => boolean;
-  /** Whether all nodes can delete large partitioned logs on full disks. Default: true. */
-  readonly hasDeletionReserves?: () => boolean;
+  /** What all nodes understand. Default: all features. */
+  readonly features?: Features;
   /** Whether the store accepts only essential writes, because disks are full. Default: false. */
   readonly isFull?: () => boolean;
 }
@@ -241,7 +232,7 @@ export class SystemCatalog implements Catalog {
   }
 
   async change(name: string, settings: Partial<LogSettings>, options: ChangeOptions = {}): Promise<CatalogLog> {
-    requireSettings(settings, this.#with);
+    requireSettings(settings);
     if (settings.compaction !== undefined) refuseDefault(name, `it cannot become compacted, so ${copyAdvice(name)}`);
     if (settings.archive !== undefined) refuseDefault(name, 'it cannot have an archive, so use another log');
     refuseDefault(name, 'change it with the settings of the nodes');
@@ -254,7 +245,7 @@ export class SystemCatalog implements Catalog {
         throw conflict(name, options);
       }
       // Write even if the settings are equal, so that late copies of this request find a conflict.
-      const changed = { ...log, settings: changedSettings(log, settings, options, this.#with) };
+      const changed = { ...log, settings: changedSettings(log, settings, options) };
       if (becomesCompacted(log, settings)) await requireCompactable(log, this.#store);
       if (startsArchiving(settings, log.settings)) await this.#with.requireBucket?.();
       const ofLetters = await this.#deadLetterLogs.retentionChange(log, changed.settings.retention);
@@ -281,7 +272,7 @@ export class SystemCatalog implements Catalog {
   }
 
   async undelete(id: string, as?: string, options: NameOptions = {}): Promise<CatalogLog> {
-    if (as !== undefined) requireName(as, this.#with);
+    if (as !== undefined) requireName(as);
     return await this.#transact(options, async () => {
       const found = await this.#read(id);
       if (found === undefined || found.log.isCarrier || found.log.state === 'purged') {

@@ -51,13 +51,6 @@ export interface PlacerComponents {
   readonly zones?: () => Zones;
   /** The nodes that vote in the groups outside the catalog, for warnings about their zones. */
   readonly clusterVoters?: () => { readonly system: readonly string[]; readonly default: readonly string[] };
-  /**
-   * Whether all nodes know the mark of joining replicas. In an older release, the leader of a log
-   * does not remove it. Default: true.
-   */
-  readonly isUpgraded?: () => boolean;
-  /** Whether expired logs are sealed. Default: false. */
-  readonly isSealing?: () => boolean;
   readonly uses: LastUses;
   readonly clock: Clock;
   /** Whether this node may delete and purge logs for their age. Default: true. */
@@ -182,7 +175,7 @@ export class Placer {
       for (const node of added) limit.add(node);
     }
     const isDue = changes === 0 && clock.monotonicMs() >= this.#balanceDueMs;
-    if (isDue && this.#isUpgraded) await this.#balance(limit);
+    if (isDue) await this.#balance(limit);
   }
 
   /**
@@ -303,10 +296,6 @@ export class Placer {
     return abandoned(entry.replicas, nodes).length > 0 || nextChange(entry, nodes, this.#zones) !== undefined;
   }
 
-  get #isUpgraded(): boolean {
-    return this.#with.isUpgraded?.() ?? true;
-  }
-
   get #zones(): Zones {
     return this.#with.zones?.() ?? new Map();
   }
@@ -373,7 +362,7 @@ export class Placer {
     const { random } = this.#with;
     const { log } = stored;
     const { added, why } = change;
-    const joining = { log: log.id, state: 'wanted', ...(this.#isUpgraded && { isJoining: true }) } as const;
+    const joining = { log: log.id, state: 'wanted', isJoining: true } as const;
     const operations = [
       ...added.map((node) => putReplica({ ...joining, id: newId(random), node })),
       ...change.leaving.map((each) => putReplica({ ...each, state: 'leaving' })),

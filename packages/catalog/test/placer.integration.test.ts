@@ -12,12 +12,12 @@ import { TestSystem } from './logs/test-system.js';
 const keepDeletedMs = 10_000;
 const logger = { debug() {}, info() {}, warn() {}, error() {} } as never;
 
-function placerOf(system: TestSystem, isLeader = () => true, isUpgraded = () => true): Placer {
+function placerOf(system: TestSystem, isLeader = () => true): Placer {
   const { store, catalog, clock, random } = system;
   return new Placer(
     { everyMs: 1000, keepDeletedMs, balanceAfterMs: 10_000 },
     {
-      ...{ store, catalog, clock, logger, isLeader, isUpgraded, uses: new LastUses({ clock }) },
+      ...{ store, catalog, clock, logger, isLeader, uses: new LastUses({ clock }) },
       ...{ random: random.fork('placer'), nodes: () => system.nodes },
     },
   );
@@ -178,23 +178,6 @@ test('gives a node two replicas at a time', async () => {
     for (const replica of added) await system.result(register.setJoined(replica));
   }
   expect(begun).toEqual([2, 4, 5]);
-  placer.stop();
-});
-
-test('does not mark new replicas before all nodes know the mark', async () => {
-  const system = await TestSystem.open('mixed releases');
-  await active(system, 'orders');
-  const placer = placerOf(
-    system,
-    () => true,
-    () => false,
-  );
-  placer.start();
-  system.nodes = new Map([...system.nodes, ['c', 'gone'], ['d', 'up']]);
-  await system.pass(5000);
-  const entry = await system.result(system.catalog.find('orders', { isCurrent: true }));
-  const added = entry!.replicas.find(({ node }) => node === 'd');
-  expect([added?.state, added?.isJoining]).toEqual(['wanted', undefined]);
   placer.stop();
 });
 

@@ -1,13 +1,13 @@
 import {
   ApiError,
   type groupsV1,
-  type LaneKind,
   laneKindOf,
   type Principal,
   requireLogName,
   type Security,
   toStatus,
 } from '@commitlog/api';
+import type { Features } from '@commitlog/api/peer';
 import { subjectOf } from '@commitlog/auth/server';
 import { gapsRefused } from '@commitlog/broker/internal';
 import type { SystemStore } from '@commitlog/cluster';
@@ -60,16 +60,8 @@ export interface GroupCoordinatorComponents {
   readonly security: Security;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Whether all nodes can read cursors that are stored together. Default: true. */
-  readonly isUpgraded?: () => boolean;
-  /** Whether all nodes know the progress of members. Default: true. */
-  readonly storesProgress?: () => boolean;
-  /** Whether all nodes know shares, kept jobs and notes with such lanes. Default: true. */
-  readonly hasShares?: (by: LaneKind) => boolean;
-  /** Whether all nodes can read the names of Kafka's groups. Default: true. */
-  readonly hasKafka?: () => boolean;
-  /** Whether all nodes know compaction. Before that, no log has gaps. Default: true. */
-  readonly hasCompaction?: () => boolean;
+  /** What all nodes understand. Default: all features. */
+  readonly features?: Features;
   /** Whether calls go to this coordinator. Only then it acts without a call. Default: true. */
   readonly isLeading?: () => boolean;
   /** How long a silent member with an open connection keeps its logs, in ms. Default: 15,000. */
@@ -315,10 +307,10 @@ export class GroupCoordinator {
 
   /** What a member can do, as far as all nodes know it. */
   #abilitiesOf(member: groupsV1.GroupMember): Pick<MemberReport, 'progressFormat' | 'takesNotes' | 'sharesKeys'> {
-    const format = requireProgressFormat(member.progressFormat);
-    const progressFormat = this.#with.storesProgress?.() === false ? undefined : format;
+    const progressFormat = requireProgressFormat(member.progressFormat);
     const by = laneKindOf(progressFormat);
-    const takesNotes = member.takesNotes === true && by !== undefined && this.#with.hasShares?.(by) !== false;
+    const isKnown = by !== 'key-or-record' || this.#with.features?.has('orderedConcurrency') !== false;
+    const takesNotes = member.takesNotes === true && by !== undefined && isKnown;
     return { progressFormat, takesNotes, sharesKeys: takesNotes && by !== 'log' && member.sharesKeys === true };
   }
 
@@ -328,11 +320,10 @@ export class GroupCoordinator {
   }
 
   /**
-   * Earlier SDKs repeat a refused read without end, but stop after this error. A member whose
-   * patterns also match other logs continues with those, and reports the refused reads.
+   * A member that accepts no gaps would repeat a refused read, but stops after this error. A member
+   * whose patterns also match other logs continues with those, and reports the refused reads.
    */
   #requireNoGaps({ patterns }: Wish, { logs }: Selection): void {
-    if (this.#with.hasCompaction?.() === false) return;
     const named = patterns.flatMap((name) => this.#index.named(name)).find(({ isCompacted }) => isCompacted);
     if (named !== undefined) throw gapsRefused(named.name);
     for (const id of logs) if (!this.#index.get(id)?.isCompacted) return;

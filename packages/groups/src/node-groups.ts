@@ -1,7 +1,6 @@
-import { defaultLog, type Handlers, type LaneKind, notLeader, type Principal, type Security } from '@commitlog/api';
+import { defaultLog, type Handlers, notLeader, type Principal, type Security } from '@commitlog/api';
 import type { coordinatorV1 } from '@commitlog/api/peer';
 import type { Broker, Caller } from '@commitlog/broker';
-import { needsUpgrade } from '@commitlog/broker/internal';
 import type { NodeLogs } from '@commitlog/catalog';
 import { ownCopy, partitionedNameOf } from '@commitlog/catalog/internal';
 import type { NodeParts } from '@commitlog/cluster/internal';
@@ -67,30 +66,32 @@ export class NodeGroups {
     const { system, logs, features, broker, security, clock, random, logger } = components;
     const { store } = system;
     this.#with = components;
-    const hasShares = (by: LaneKind | undefined): boolean =>
-      features.has(by === 'key-or-record' ? 'orderedConcurrency' : 'groupShares');
     this.coordinator = new GroupCoordinator(principal.nodeId, {
-      ...{ store, security, clock, logger, memberTimeoutMs },
-      isUpgraded: () => features.has('latestCursors'),
-      hasKafka: () => features.has('kafka'),
-      hasCompaction: () => features.has('compaction'),
-      storesProgress: () => features.has('groupProgress'),
-      hasShares,
+      store,
+      security,
+      clock,
+      logger,
+      memberTimeoutMs,
+      features,
       isLeading: () => system.opened?.member.isLeader === true,
       positions: new RoutedPositions({ broker, principal, clock }),
       transactions: {
         markers: broker,
         random,
         timeoutMsMax: transactionTimeoutMsMax,
-        isUpgraded: () => features.has('transactions'),
         hasFullDisk: components.hasFullDisk,
       },
     });
     this.deadLetters = new DeadLetters({
-      ...{ coordinator: this.coordinator, store, catalog: logs.catalog, broker, principal, clock, random },
-      hasSingleLetters: () => features.has('singleLetters'),
+      coordinator: this.coordinator,
+      store,
+      catalog: logs.catalog,
+      broker,
+      principal,
+      clock,
+      random,
     });
-    this.jobs = new JobAdministration({ ...this.coordinator.parts, broker, principal, clock, hasShares });
+    this.jobs = new JobAdministration({ ...this.coordinator.parts, broker, principal, clock, features });
     const { parts, transactions } = this.coordinator;
     this.transactions = new TransactionAdministration({ ...parts, transactions, clock });
     const { batchBytesMax } = components;
@@ -131,10 +132,9 @@ export class NodeGroups {
     });
   }
 
-  /** The calls do not end with their client. @throws ApiError `FAILED_PRECONDITION` */
+  /** The calls do not end with their client. */
   #callsFor({ principal, mayUse }: Caller): RequestCalls {
-    const { system, features, forwarding, coordinatorNode: coordinator, clock } = this.#with;
-    if (!features.has('transactions')) throw needsUpgrade('transactions');
+    const { system, forwarding, coordinatorNode: coordinator, clock } = this.#with;
     if (system.isLeader) return this.coordinator.transactions;
     const send = async (call: Uint8Array): Promise<Buffer> => {
       const node = coordinator();

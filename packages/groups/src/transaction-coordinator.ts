@@ -1,5 +1,4 @@
 import { isAnyGroupName } from '@commitlog/api';
-import { upgradeAdvice } from '@commitlog/api/peer';
 import type { SystemStore } from '@commitlog/cluster';
 import { KvError } from '@commitlog/kv';
 import { type Marker, randomProducerId, randomSdkId } from '@commitlog/replicated-log';
@@ -58,8 +57,6 @@ export interface TransactionSupport {
   readonly random: Pick<Random, 'uint32'>;
   /** The longest timeout that a producer may choose. */
   readonly timeoutMsMax: number;
-  /** Whether all nodes know transactions. */
-  readonly isUpgraded: () => boolean;
   /** Whether any node has announced a full disk. Default: false. */
   readonly hasFullDisk?: () => boolean;
 }
@@ -112,7 +109,6 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
     const { id } = request;
     requireValid(request, this.#support.timeoutMsMax);
     const { producerId, epoch } = await this.#run(() => {
-      this.#requireUpgraded();
       const next = initialized(table.all.get(id), request, this.#context);
       table.admit(id, next);
       return next;
@@ -124,7 +120,7 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
   createId(subject: string): Promise<string> {
     const { table, clock } = this.#with;
     return this.#run(() => {
-      const { random } = this.#requireUpgraded();
+      const { random } = this.#support;
       const id = randomSdkId(random);
       const stored = initialized(undefined, { id, subject, timeoutMs: requestTimeoutMs }, this.#context);
       table.expireRequestIds(clock.wallMs());
@@ -265,7 +261,7 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
   }
 
   get #support(): TransactionSupport {
-    if (this.#with.transactions === undefined) throw notUpgraded();
+    if (this.#with.transactions === undefined) throw new Error('this coordinator was created without `transactions`');
     return this.#with.transactions;
   }
 
@@ -279,12 +275,6 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
 
   get #context(): { readonly wallMs: number; readonly newProducerId: () => number } {
     return { wallMs: this.#with.clock.wallMs(), newProducerId: () => this.#newProducerId() };
-  }
-
-  #requireUpgraded(): TransactionSupport {
-    // This node may learn of the upgrade later than the former coordinator.
-    if (!this.#support.isUpgraded() && this.#with.table.all.size === 0) throw notUpgraded();
-    return this.#support;
   }
 
   #idOf(claim: ProducerClaim): StoredId {
@@ -468,13 +458,6 @@ function requireValid({ id, timeoutMs }: InitRequest, timeoutMsMax: number): voi
     const message = `expected a transaction timeout of 1 to ${timeoutMsMax} ms, got ${timeoutMs}: lower it, or raise the servers' setting transactions.max-timeout`;
     throw new TransactionError('invalid-timeout', message);
   }
-}
-
-function notUpgraded(): TransactionError {
-  return new TransactionError(
-    'not-upgraded',
-    `transactions need the cluster's upgrade to be finished: ${upgradeAdvice}`,
-  );
 }
 
 function busy(id: string): TransactionError {

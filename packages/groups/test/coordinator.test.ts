@@ -195,9 +195,8 @@ describe('the coordinator of consumer groups', () => {
     expect(member.held.get('orders/1')).toMatchObject({ cursor: 0, epoch: epoch + 1 });
   });
 
-  it('stores cursors together once all nodes can read that, and a new coordinator continues with them', async () => {
+  it('stores cursors together, and a new coordinator continues with them', async () => {
     const groups = await TestGroups.open(four);
-    groups.isUpgraded = false;
     const member = groups.member();
     await member.sync();
     const process = async (cursors: readonly number[]): Promise<void> => {
@@ -214,16 +213,13 @@ describe('the coordinator of consumer groups', () => {
         present: sorted(entries.flatMap((entry) => scan.next(entry)?.stored.cursor ?? [])),
       };
     };
-    await process([1, 2, 3, 4]);
-    expect(await stored()).toEqual({ isTogether: false, single: [1, 2, 3, 4], present: [1, 2, 3, 4] });
-    groups.isUpgraded = true;
     await process([5, 6, 7, 8]);
-    expect(await stored()).toEqual({ isTogether: true, single: [1, 2, 3, 4], present: [5, 6, 7, 8] });
+    expect(await stored()).toEqual({ isTogether: true, single: [0, 0, 0, 0], present: [5, 6, 7, 8] });
 
     // It stores the cursor that has moved, and must not lose the others.
     groups.coordinator = groups.newCoordinator('b');
     await process([9, 6, 7, 8]);
-    expect(await stored()).toEqual({ isTogether: true, single: [1, 2, 3, 4], present: [6, 7, 8, 9] });
+    expect(await stored()).toEqual({ isTogether: true, single: [0, 0, 0, 0], present: [6, 7, 8, 9] });
     await member.leave();
     expect(await stored()).toMatchObject({ single: [6, 7, 8, 9], present: [6, 7, 8, 9] });
     await groups.result((admin, principal) => admin.delete({ group: 'billing' }, principal));

@@ -24,8 +24,6 @@ export class TestGroups {
     appendTimeAt: async () => this.system.clock.wallMs() - 5000,
   };
   coordinator: GroupCoordinator;
-  /** Whether all nodes can read cursors that are stored together. */
-  isUpgraded = true;
   #members = 0;
 
   private constructor(system: TestSystem, security: Security) {
@@ -41,8 +39,7 @@ export class TestGroups {
 
   newCoordinator(node: string, store: SystemStore = this.system.store, security: Security = 'insecure') {
     const { positions } = this;
-    const isUpgraded = (): boolean => this.isUpgraded;
-    return new GroupCoordinator(node, { store, positions, security, isUpgraded, clock: this.system.clock, logger });
+    return new GroupCoordinator(node, { store, positions, security, clock: this.system.clock, logger });
   }
 
   async createLog(name: string, end = 0): Promise<void> {

@@ -54,13 +54,6 @@ describe('init', () => {
     const test = await TestTransactions.open();
     expect(await test.codeOf(test.init('app', fields))).toBe(code);
   });
-
-  it('stores no id until all nodes know transactions', async () => {
-    const test = await TestTransactions.open();
-    test.isUpgraded = false;
-    expect(await test.codeOf(test.init())).toBe('not-upgraded');
-    expect(test.writes.flat()).toEqual(['coordinator']);
-  });
 });
 
 describe('add', () => {

@@ -1,5 +1,4 @@
 import { defaultLog } from '@commitlog/api';
-import { upgradeAdvice } from '@commitlog/api/peer';
 import { assignors, isClassic, memberEpochs, type Roster, withoutRevoked } from '@commitlog/groups/internal';
 import { type Handlers, KafkaError, type RequestOf, type ResponseOf } from '@commitlog/kafka';
 import type { Random } from '@commitlog/runtime';
@@ -23,7 +22,7 @@ export function consumerGroupHandlers(
   client: KafkaClient,
   components: GroupComponents & MatchedTopicsComponents & { readonly random: Random; readonly clusterId: string },
 ): Handlers {
-  const { node, random, clusterId } = components;
+  const { random, clusterId } = components;
   const calls = new GroupCalls(client, components);
   const matched = new MatchedTopics(client, components);
   // The topic `default` has the id of the cluster.
@@ -51,7 +50,6 @@ export function consumerGroupHandlers(
   return {
     ConsumerGroupHeartbeat: (request, { version, clientId }) =>
       calls.run(request.groupId, 'join', async ({ kafka }) => {
-        if (!node.features.has('consumerProtocol')) throw notUpgraded();
         const { groupId, memberEpoch: epoch, rebalanceTimeoutMs, topicPartitions } = request;
         const memberId = request.memberId || (version === 0 && epoch === 0 ? newMemberIdOf(random) : '');
         requireValid({ ...request, memberId });
@@ -119,10 +117,4 @@ function assignorOf({ serverAssignor }: RequestOf<'ConsumerGroupHeartbeat'>): (t
   if (assignor !== undefined || serverAssignor === null) return assignor;
   const message = `expected ${assignors.join(' or ')} for group.remote.assignor, got ${JSON.stringify(serverAssignor.slice(0, 64))}`;
   throw new KafkaError('UNSUPPORTED_ASSIGNOR', message);
-}
-
-/** Java and librdkafka stop after this code, and franz-go turns to the classic protocol. */
-function notUpgraded(): KafkaError {
-  const message = `group.protocol=consumer needs a finished upgrade: use group.protocol=classic, or ${upgradeAdvice}`;
-  return new KafkaError('UNSUPPORTED_VERSION', message);
 }

@@ -17,7 +17,7 @@ import type { KafkaClient } from './client.js';
 import { kafkaErrorOf } from './errors.js';
 import { senderTo } from './group-forwarding.js';
 import type { KafkaNode } from './kafka-node.js';
-import { requireTransactionalId, requireTransactions } from './transaction-access.js';
+import { requireTransactionalId } from './transaction-access.js';
 
 export interface GroupComponents {
   readonly node: KafkaNode;
@@ -35,7 +35,6 @@ interface RequestNames {
 export type Answered<Fields> = Partial<Fields> & { readonly errorCode?: number; readonly errorMessage?: string };
 
 const transactionCodes: Readonly<Record<TransactionErrorCode, KafkaErrorCode>> = {
-  'not-upgraded': 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
   'invalid-id': 'INVALID_REQUEST',
   'invalid-timeout': 'INVALID_TRANSACTION_TIMEOUT',
   'unknown-id': 'INVALID_PRODUCER_ID_MAPPING',
@@ -146,7 +145,6 @@ export class GroupCalls {
 
   /** As {@link requireAccess}, for a transactional id. */
   requireTransactionAccess(id: string, need: 'join' | 'describe'): void {
-    requireTransactions(this.#with.node.features);
     requireTransactionalId(id, need, this.#client);
   }
 

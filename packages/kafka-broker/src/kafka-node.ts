@@ -1,4 +1,3 @@
-import type { Features } from '@commitlog/api/peer';
 import type { Broker, NodeLogs } from '@commitlog/broker';
 import type { Forwarding, Identity, SystemGroup } from '@commitlog/cluster';
 import type { ClusterView, Followers, InSyncReplicas, NodeLiveness } from '@commitlog/cluster/internal';
@@ -7,7 +6,6 @@ import type { KafkaCoordinator } from '@commitlog/groups/internal';
 /** What the handlers use of the node that they run on. */
 export interface KafkaNode {
   readonly identity: Pick<Identity, 'nodeId' | 'clusterId'>;
-  readonly features: Features;
   readonly broker: Broker;
   readonly logs: Pick<NodeLogs, 'replicas'>;
   readonly system: Pick<SystemGroup, 'store' | 'opened'>;

@@ -1,4 +1,3 @@
-import type { Features } from '@commitlog/api/peer';
 import type { SystemGroup } from '@commitlog/cluster';
 import { currentEpoch, endOfEpoch } from '@commitlog/groups/internal';
 import {
@@ -20,7 +19,7 @@ import { logOf, type Topic } from './topics.js';
  */
 
 export interface EpochComponents {
-  readonly node: { readonly features: Features; readonly system: Pick<SystemGroup, 'store' | 'opened'> };
+  readonly node: { readonly system: Pick<SystemGroup, 'store' | 'opened'> };
 }
 
 type EpochRequest = RequestOf<'OffsetForLeaderEpoch'>['topics'][number]['partitions'][number];
@@ -30,8 +29,8 @@ const noEpoch = -1;
 const notEnded = Number.MAX_SAFE_INTEGER;
 
 /** The epoch of all partitions. */
-export async function leaderEpochOf({ node: { features, system } }: EpochComponents): Promise<number> {
-  return features.has('leaderEpochs') && system.opened !== undefined ? await currentEpoch(system.store) : noEpoch;
+export async function leaderEpochOf({ node: { system } }: EpochComponents): Promise<number> {
+  return system.opened !== undefined ? await currentEpoch(system.store) : noEpoch;
 }
 
 /** @param newFetch makes a handler without readers. The others may hold records that are lost */

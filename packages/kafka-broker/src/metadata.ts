@@ -16,10 +16,7 @@ export interface MetadataComponents {
   readonly self: string;
   readonly clusterId: string;
   readonly clock: Clock;
-  readonly node: Pick<
-    KafkaNode,
-    'liveness' | 'features' | 'system' | 'view' | 'removed' | 'followers' | 'inSync' | 'zones'
-  >;
+  readonly node: Pick<KafkaNode, 'liveness' | 'system' | 'view' | 'removed' | 'followers' | 'inSync' | 'zones'>;
   readonly replicaIds: ReplicaIds;
   readonly firstUse: FirstUse;
   /** Waits briefly. @throws KafkaError if this node should not tell clients about the cluster */

@@ -1,4 +1,3 @@
-import type { Features } from '@commitlog/api/peer';
 import {
   type DecompressionQuota,
   type FromKafkaOptions,
@@ -17,14 +16,12 @@ import { appendErrorOf, recordErrorsOf } from './errors.js';
 import { type Admitted, FailedBatches } from './failed-batches.js';
 import { recordRulesOf } from './topic-settings.js';
 import { logOf, type Topic } from './topics.js';
-import { requireTransactions } from './transaction-access.js';
 
 /** Call this when a batch arrives, and the returned function with its error, if it has one. */
 export type AppendObserver = () => (error?: KafkaError) => void;
 
 export interface ProduceComponents {
   readonly clock: Clock;
-  readonly node: { readonly features: Features };
   /** The size of the largest batch that the cluster accepts now. */
   readonly batchBytesMax: () => number;
   readonly observeAppend: AppendObserver;
@@ -206,7 +203,6 @@ class ProduceRequests {
     let batch: Buffer | undefined;
     try {
       queued.admitted = this.#failures.admit(queued.partition, number);
-      if (allowsTransactional) requireTransactions(this.#with.node.features);
       if (topic instanceof KafkaError) throw topic;
       const log = logOf(topic, index);
       // Before the conversion, which may decompress.

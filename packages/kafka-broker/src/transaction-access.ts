@@ -1,5 +1,4 @@
 import { ApiError, isAnyGroupName } from '@commitlog/api';
-import { type Features, upgradeAdvice } from '@commitlog/api/peer';
 import { groupRuleName, subjectOf } from '@commitlog/auth/server';
 import { type ProducerClaim, transactionLimits } from '@commitlog/groups/internal';
 import { KafkaError } from '@commitlog/kafka';
@@ -10,13 +9,6 @@ export interface TransactionalRequest {
   readonly transactionalId: string;
   readonly producerId: number;
   readonly producerEpoch: number;
-}
-
-/** @throws KafkaError `TRANSACTIONAL_ID_AUTHORIZATION_FAILED`, after which clients stop at once */
-export function requireTransactions(features: Features): void {
-  if (features.has('transactions')) return;
-  const message = `transactions need a finished upgrade: remove transactional.id, or ${upgradeAdvice}`;
-  throw new KafkaError('TRANSACTIONAL_ID_AUTHORIZATION_FAILED', message);
 }
 
 /**

@@ -24,7 +24,6 @@ export function transactionAdministrationHandlers(client: KafkaClient, component
   const { permissions } = client.session;
 
   const listed = async (stateFilters: readonly string[]): Promise<readonly TransactionStatus[]> => {
-    if (!components.node.features.has('transactions')) return [];
     const wanted = states.filter((state) => stateFilters.length === 0 || stateFilters.includes(stateNames[state]));
     return (await calls.listingCoordinator()?.transactions.list(wanted)) ?? [];
   };

@@ -51,7 +51,7 @@ function coordinatorWith(state: { readonly number: number }) {
 }
 
 /** One node with the topic `orders`, of two partitions. @param denied names, as in a policy */
-function nodeWith({ denied = [] as string[], isUpgraded = true } = {}) {
+function nodeWith({ denied = [] as string[] } = {}) {
   const state = { number: 1 };
   const transactions = coordinatorWith(state);
   const committed = vi.fn<(...args: unknown[]) => Promise<Map<string, Partial<Committed>>>>();
@@ -79,7 +79,6 @@ function nodeWith({ denied = [] as string[], isUpgraded = true } = {}) {
   const client = { caller, session: { permissions, names: resolver }, topics, brokers } as unknown as KafkaClient;
   const node = {
     identity: { nodeId: 'n1' },
-    features: { has: () => isUpgraded },
     system: { opened: { member: { isLeader: true, leader: 'n1@disk' } } },
     groups: { transactions, kafka: { committed } },
   };
@@ -185,25 +184,14 @@ describe('EndTxn', () => {
 });
 
 describe('refusals', () => {
-  it.each(names)('%s needs a finished upgrade, a valid id and its permission', async (name) => {
+  it.each(names)('%s needs a valid id and its permission', async (name) => {
     const denied = nodeWith({ denied: ['group:shop'] });
-    for (const { codesOf, transactions } of [nodeWith({ isUpgraded: false }), denied]) {
-      expect(await codesOf(name)).toContain('TRANSACTIONAL_ID_AUTHORIZATION_FAILED');
-      for (const call of Object.values(transactions)) expect(call).not.toHaveBeenCalled();
-    }
+    expect(await denied.codesOf(name)).toContain('TRANSACTIONAL_ID_AUTHORIZATION_FAILED');
+    for (const call of Object.values(denied.transactions)) expect(call).not.toHaveBeenCalled();
     expect(denied.audited).toEqual(['group:shop']);
     const id = 'x'.repeat(256);
     const invalid = { transactionalId: id, transactionalIds: [id], coordinatorKeys: [id] };
     expect(await nodeWith().codesOf(name, invalid)).toContain('INVALID_REQUEST');
-  });
-
-  it('before the upgrade, producers learn how to finish it, unless they have no transactional id', async () => {
-    const { ask } = nodeWith({ isUpgraded: false });
-    const topicData = [{ name: 'orders', partitionData: [{ index: 0, records: null }] }];
-    const response = await ask('Produce', { transactionalId: 'shop', timeoutMs: 0, topicData });
-    expect(codesIn(response)).toEqual(['TRANSACTIONAL_ID_AUTHORIZATION_FAILED']);
-    expect(JSON.stringify(response)).toContain('commitlog cluster finalize');
-    expect(await ask('InitProducerId', { transactionalId: null })).toMatchObject({ producerEpoch: 0 });
   });
 
   it('adds no partition if one is forbidden or unknown', async () => {

@@ -74,7 +74,7 @@ export class KvStore implements Store {
     { writes, sessionTtlMs, snapshotEveryBytes }: ResolvedSettings,
     components: KvStoreComponents,
   ) {
-    const { clock, random, onProblem = () => {}, hasSeriesReserves = () => true } = components;
+    const { clock, random, onProblem = () => {} } = components;
     this.#storage = storage;
     this.#machine = machine;
     this.#group = group;
@@ -88,7 +88,7 @@ export class KvStore implements Store {
       essentialUsage: () => ({
         usedBytes: machine.essentialBytes,
         stateBytes: machine.stateBytesBeforeEssential,
-        reservedBytes: hasSeriesReserves() ? storage.reservedBytes : 0,
+        reservedBytes: storage.reservedBytes,
       }),
     });
     this.#leases = new LeaseKeeper({

@@ -68,8 +68,6 @@ export interface KvStoreComponents {
   readonly random: Random;
   /** Pass that of the logs on this disk, so that their jobs leave space for the next snapshot. */
   readonly diskBudget?: DiskBudget | undefined;
-  /** Whether all members reserve space for `seriesPrefixes`. Default: true. */
-  readonly hasSeriesReserves?: () => boolean;
   /** Called when the role, term or leader changed. */
   readonly onRole?: (role: Role, term: Term, leader: MemberId | null, cause: string) => void;
   /**

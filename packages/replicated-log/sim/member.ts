@@ -73,7 +73,7 @@ export class Member extends SimulatedMember<ReplicatedLog, Plan> {
         scrub: { bytesPerSecond: plan.scrubBytesPerSecond, everyMs: scrubEveryMs },
         raft: { electionTimeoutMs, heartbeatMs: 100, readTimeoutMs: 1500 },
       },
-      { host, housekeeper: this.housekeeper, canExpireProducers: () => plan.hasExpiry, ...components },
+      { host, housekeeper: this.housekeeper, ...components },
     );
     return { host, opening };
   }

@@ -219,14 +219,13 @@ export class LogJobs {
   }
 
   #newExpiry(): ProducerExpiry {
-    const { clock, isClockTrusted = () => true, canExpireProducers: isEnabled = () => false } = this.#with;
+    const { clock, isClockTrusted = () => true } = this.#with;
     const { storage, group, appender, carriedProducers: carried } = this.#parts;
     return new ProducerExpiry(this.#settings.producerExpiry ?? {}, {
       group,
       clock,
       carried,
       isClockTrusted,
-      isEnabled,
       state: storage.state,
       jobs: this.#jobs,
       commit: (entry) => appender.expire(entry),

@@ -61,7 +61,7 @@ export class ReplicatedLog extends ServedLog {
     settings: ReplicatedLogSettings,
     components: ReplicatedLogComponents,
   ) {
-    const { host, clock, random, moves, canExpireProducers = () => false } = components;
+    const { host, clock, random, moves } = components;
     const { log, state, format, carried } = storage;
     const objects = components.archive?.objects;
     const limits = batchLimitsOf(settings, storage);
@@ -72,7 +72,6 @@ export class ReplicatedLog extends ServedLog {
     const ofGroup: Appender = new Appender({
       group,
       format,
-      canExpireProducers,
       pendingBytesMax: settings.pendingBytesMax ?? pendingBytesMaxDefault,
       pageRanges: pageRangesOf(settings),
       newProducerId: () => (settings.producerIds === 'random' ? randomOpenedId(random) : 0),

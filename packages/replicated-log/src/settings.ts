@@ -56,7 +56,7 @@ export interface ReplicatedLogSettings extends Omit<LogStorageSettings, 'isSnaps
    * that log would take a producer of this one for one of its own. Default: `index`.
    */
   readonly producerIds?: 'index' | 'random';
-  /** Only with `canExpireProducers`. Checked together with `retention`. */
+  /** Checked together with `retention`. */
   readonly producerExpiry?: ProducerExpirySettings;
   /** Raft's own settings. */
   readonly raft?: Omit<Partial<GroupInit>, 'self' | 'trailing' | 'snapshotEvery'>;
@@ -94,11 +94,6 @@ export interface ReplicatedLogComponents extends LogStorageComponents {
    * member has this option. Not for a compacted log, or one whose group other logs share.
    */
   readonly archive?: ArchiveComponents | undefined;
-  /**
-   * Whether logs forget idle producers. Return true only once every member runs a release that has
-   * this option. Default: always false.
-   */
-  readonly canExpireProducers?: (() => boolean) | undefined;
   /**
    * Asked by a leader about a transaction that is still open a minute after its deadline. Return an
    * outcome only if it is final: then the leader appends that marker. Default: never asked.

@@ -46,7 +46,6 @@ export class Logs {
   readonly budgets: DiskBudget[] = [];
   /** For the member that starts next. */
   reserve: Reserve | undefined;
-  canExpireProducers = false;
   isRestoring = false;
   /** Set this before the members start. */
   outcomeOfOverdue: OutcomeOfOverdue | undefined;
@@ -92,7 +91,6 @@ export class Logs {
       archive: this.newArchive?.(),
       housekeeper,
       diskBudget,
-      canExpireProducers: () => this.canExpireProducers,
       isRestoring: () => this.isRestoring,
       outcomeOfOverdue: this.outcomeOfOverdue,
       ...(this.moves && { moves: this.moves }),

@@ -259,7 +259,7 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'packages/catalog/src/placer.ts',
-        find: 'if (isDue && this.#isUpgraded) await this.#balance(limit);',
+        find: 'if (isDue) await this.#balance(limit);',
         replace: '',
       },
     ],

@@ -21,7 +21,7 @@ import type {
 } from '@commitlog/api/peer';
 import type { Tokens } from '@commitlog/auth/server';
 import { Broker, withAddress } from '@commitlog/broker';
-import { needsUpgrade, toApiError, withCatalog } from '@commitlog/broker/internal';
+import { toApiError, withCatalog } from '@commitlog/broker/internal';
 import type { Bucket } from '@commitlog/bucket';
 import { NodeLogs } from '@commitlog/catalog';
 import { ClusterArchive, memberAsker, probeSender, recoveryServices, sealSender } from '@commitlog/catalog/internal';
@@ -158,7 +158,7 @@ export class ClusterNode implements ClientServices {
   }
 
   private constructor(configuration: Configuration, parts: NodeParts, components: ClusterNodeComponents) {
-    const { identity, features, log, system, roster, transport, forwarding } = parts;
+    const { identity, log, system, roster, transport, forwarding } = parts;
     const { clock } = components;
     const founding = foundingState(configuration, identity);
     this.#configuration = configuration;
@@ -190,7 +190,7 @@ export class ClusterNode implements ClientServices {
     this.groupsService = services.groupsService;
     this.adminService = services.adminService;
     this.external = clientServices((node) => roster.externalAddressOf(node), ofServices);
-    this.streams = new ClusterStreams({ clusterId: identity.clusterId, broker: this.broker, features, clock });
+    this.streams = new ClusterStreams({ clusterId: identity.clusterId, broker: this.broker, clock });
     const { replicasService, inspectionService } = this.#replicaServices();
     this.replicasService = replicasService;
 
@@ -418,7 +418,7 @@ export class ClusterNode implements ClientServices {
         logger,
         onLeader: () => wakeup.ring(),
         isClockTrusted: () => clocks.isTrusted,
-        nodeCompaction: { features, onRun: metrics.observeCompaction },
+        nodeCompaction: { onRun: metrics.observeCompaction },
         archive: this.#newArchive(),
         rewindCursors: (ends) => rewindLogs(ends, { store: system.store, clock, random }),
         catalogClock: clocks.corrected,
@@ -552,7 +552,7 @@ export class ClusterNode implements ClientServices {
     const { clusterId, nodeId } = identity;
     const namedLogs = () => this.#namedLogs;
     return {
-      ...{ broker, clusterId, features, gossip, followers, batchBytesMax, tokens, clock },
+      ...{ broker, clusterId, gossip, followers, batchBytesMax, tokens, clock },
       observeAppend: metrics.observeAppend,
       zoneOf: (node) => this.zones.get(node),
       syncOfNodes: async () => {
@@ -589,15 +589,12 @@ export class ClusterNode implements ClientServices {
 
   /** The service with which operators compare and recover replicas, and the one that it asks. */
   #replicaServices(): Pick<ClusterNode, 'replicasService' | 'inspectionService'> {
-    const { identity, system, features, forwarding, liveness } = this.#parts;
+    const { identity, system, forwarding, liveness } = this.#parts;
     const { clock, random, logger } = this.#with;
     const { logs } = this;
     const { inspector, replicasService } = recoveryServices({
       ...{ self: identity.nodeId, forwarding, clock, random, logger, withCatalog },
       ...{ store: system.store, catalog: logs.catalog, replicas: logs.replicas },
-      requireUpgraded: () => {
-        if (!features.has('logRecovery')) throw needsUpgrade('the comparison and recovery of replicas');
-      },
       cursorsAhead: (ends) => cursorsAhead(ends, { store: system.store, clock }),
       abortTransactions: (logIds) => abortBeforeRecovery(logIds, { store: system.store, clock, random }),
       liveness,

@@ -1,4 +1,3 @@
-import { protocolNumbers } from '@commitlog/api/peer';
 import type { LogSettings } from '@commitlog/catalog';
 import {
   type NodeLogsInit,
@@ -55,8 +54,7 @@ export function foundingState(
   configuration: Configuration,
   { clusterId, protocol }: Identity,
 ): ReconcilerInit['founding'] {
-  const state = { clusterId, targetVoters: configuration['target-voters'], protocol };
-  return protocol < protocolNumbers.largeBatches ? state : { ...state, recordBytesMax: recordBytesMaxLargest };
+  return { clusterId, targetVoters: configuration['target-voters'], protocol, recordBytesMax: recordBytesMaxLargest };
 }
 
 /** @param metadata of `default`: empty until the founder has written the first state */

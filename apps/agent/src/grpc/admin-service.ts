@@ -8,7 +8,6 @@ import {
   requireInteger,
   requireLogName,
 } from '@commitlog/api';
-import { protocolNumbers } from '@commitlog/api/peer';
 import { type Broker, withAddress } from '@commitlog/broker';
 import { needsUpgrade, toApiError, withCatalog } from '@commitlog/broker/internal';
 import {
@@ -131,11 +130,9 @@ export class AdminService implements Handlers<Definition> {
     { nodeId, cancel, isDryRun }: adminV1.DrainNodeRequest,
     { signal }: CallContext,
   ): Promise<adminV1.DrainNodeResponse> {
-    const { log, view, removals, logs: logsOf } = this.#with;
+    const { view, removals, logs: logsOf } = this.#with;
     const logs = logsOf();
-    const protocol = decodeClusterState(log.metadata)?.protocol ?? 1;
-    // An older leader of the catalog would move nothing.
-    if (logs === undefined || protocol < protocolNumbers.joiningReplicas) throw needsUpgrade('drained nodes');
+    if (logs === undefined) throw needsUpgrade('drained nodes');
     if (!view.nodes().includes(requireNode(nodeId)) || removals.removed.has(nodeId)) {
       const message = `there is no node "${nodeId}" in this cluster: \`commitlog cluster members\` lists them`;
       throw new ApiError('MEMBER_NOT_FOUND', message, { metadata: { node: nodeId } });

@@ -1,14 +1,12 @@
 import { ApiError, type CallContext, type logsV1 } from '@commitlog/api';
-import type { Features } from '@commitlog/api/peer';
 import { AuthError, subjectOf, type Tokens } from '@commitlog/auth/server';
 import type { Action, Broker, Session } from '@commitlog/broker';
-import { groupPermissionsText, needsUpgrade } from '@commitlog/broker/internal';
+import { groupPermissionsText } from '@commitlog/broker/internal';
 import { type Clock, untilAborted, withTimeout } from '@commitlog/runtime';
 
 export interface CreateTokenComponents {
   readonly broker: Pick<Broker, 'session'>;
   readonly tokens: Pick<Tokens, 'create'>;
-  readonly features: Features;
   readonly clock: Clock;
 }
 
@@ -27,17 +25,13 @@ const lookupMsMax = 500;
 /**
  * Creates a token for the caller's subject, which allows some of what the policy allows to it.
  *
- * @throws ApiError `INVALID_REQUEST`, `PERMISSION_DENIED`; `FAILED_PRECONDITION` without keys, or
- *   for an action that an older node would refuse
+ * @throws ApiError `INVALID_REQUEST`, `PERMISSION_DENIED`; `FAILED_PRECONDITION` without keys
  */
 export async function createToken(
   { logs: names, actions, groups, adminGroups, ttlMs }: logsV1.CreateTokenRequest,
   context: CallContext,
   components: CreateTokenComponents,
 ): Promise<logsV1.CreateTokenResponse> {
-  if (actions.includes('describe') && !components.features.has('describeTokens')) {
-    throw needsUpgrade('tokens with the action describe');
-  }
   const session = components.broker.session(context);
   const { permissions } = session;
   const subject = subjectOf(context.principal);

@@ -1,5 +1,4 @@
 import type { logV1 } from '@commitlog/api';
-import type { Features } from '@commitlog/api/peer';
 import type { Call, LogLocation } from '@commitlog/broker';
 import { traitsOf } from '@commitlog/broker/internal';
 
@@ -11,7 +10,6 @@ export interface Listener {
   readonly addressOf: AddressOf;
   readonly zoneOf: (node: string) => string | undefined;
   readonly clusterId: string;
-  readonly features: Features;
   /** The largest batch that the cluster accepts, in bytes. */
   readonly batchBytesMax: () => number;
 }
@@ -27,7 +25,7 @@ export function callOf(log: string, logId?: string): Call {
  */
 export function serversOf(
   { nodes, leader, term }: LogLocation,
-  { addressOf, zoneOf, clusterId, features, batchBytesMax }: Listener,
+  { addressOf, zoneOf, clusterId, batchBytesMax }: Listener,
   isInSync?: (node: string) => boolean,
 ): logV1.GetServersResponse & { readonly batchBytesMax: number } {
   const servers = nodes.flatMap((id) => {
@@ -39,7 +37,7 @@ export function serversOf(
     servers,
     term: BigInt(term),
     batchBytesMax: batchBytesMax(),
-    acceptsLz4: features.has('compression'),
+    acceptsLz4: true,
     clusterId,
   };
 }

@@ -7,7 +7,6 @@ import {
   requireOffset,
   toStatus,
 } from '@commitlog/api';
-import type { Features } from '@commitlog/api/peer';
 import {
   type Appended,
   type AppendOptions,
@@ -110,7 +109,6 @@ export function growthOf(place: Partial<Record<keyof logV1.Growth, readonly numb
 export function readOptionsOf(
   request: logV1.ReadRequest,
   { timesForwarded }: CallContext,
-  features: Features,
   throttle: Throttle,
 ): ReadOptions {
   const { follow, consistency, responseBytesMax, acceptsLz4, forkSource = false, stallTimeoutMs } = request;
@@ -128,7 +126,7 @@ export function readOptionsOf(
     uncommitted: request.uncommittedOfKafka ? 'kafka' : request.uncommitted,
     // Backups and other nodes read each log by itself. A client may continue on any node, so all
     // must answer alike.
-    scope: !forkSource && timesForwarded === 0 && features.has('forkReads') ? 'whole' : 'stored',
+    scope: !forkSource && timesForwarded === 0 ? 'whole' : 'stored',
   };
 }
 

@@ -27,7 +27,7 @@ import {
 import { pipeline } from './pipeline.js';
 import { answerProduceStream } from './produce-stream.js';
 
-export interface LogHandlersComponents extends Pick<Listener, 'addressOf' | 'features'> {
+export interface LogHandlersComponents extends Pick<Listener, 'addressOf'> {
   readonly sessionOf: (context: CallContext) => Session;
   readonly throttleOf: (traffic: Traffic, context: CallContext) => Throttle;
   /** The servers of a log or of the cluster, after waiting for a leader of `termMin` or later. */
@@ -182,12 +182,12 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
     context: CallContext,
     responses: Pick<Outgoing<logV1.ReadResponse>, 'write'>,
   ): Promise<void> {
-    const { sessionOf, throttleOf, features } = this.#with;
+    const { sessionOf, throttleOf } = this.#with;
     const throttle = throttleOf(request.acceptsPauses ? 'announcedRead' : 'grpcRead', context);
     const announce = async (pauseMs: number): Promise<void> => {
       if (request.acceptsPauses) await responses.write(pauseResponseOf(pauseMs));
     };
-    const options = readOptionsOf(request, context, features, throttle);
+    const options = readOptionsOf(request, context, throttle);
     const slices = sessionOf(context).read(callOf(request.log, request.logId), options);
     for await (const slice of acceptedSlices(request, slices)) {
       if (slice.bytes.length > 0) await throttle.passRead(slice.bytes.length, context.signal, announce);

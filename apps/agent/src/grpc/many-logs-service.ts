@@ -151,7 +151,7 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
   ): Promise<void> {
     const reads = new Map<bigint, OpenRead>();
     const answers = new Answers<manyLogsV1.ReadManyResponse>(responses);
-    const { broker, features } = this.#with;
+    const { broker } = this.#with;
     const { signal } = context;
     // Its reads wait in one queue, so that many of them cannot exceed the quota.
     const announced = broker.throttle('announcedRead', context);
@@ -190,7 +190,7 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
         const { responseBytesMax } = request;
         const shareBytes = Math.floor(preparedBytesMax / reads.size);
         const shared = { ...request, responseBytesMax: Math.min(responseBytesMax || shareBytes, shareBytes) };
-        const options = { ...readOptionsOf(shared, context, features, throttle), failover: 'client' } as const;
+        const options = { ...readOptionsOf(shared, context, throttle), failover: 'client' } as const;
         const slices = session.read(callOf(request.log, request.logId), options);
         for await (const slice of acceptedSlices(request, slices)) {
           await read.accepted();

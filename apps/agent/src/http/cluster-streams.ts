@@ -1,6 +1,5 @@
 import { Buffer } from 'node:buffer';
 import { type ApiError, growthIn, homesOf, isLogName, partitionName, partitionOf } from '@commitlog/api';
-import type { Features } from '@commitlog/api/peer';
 import type { CatalogLog } from '@commitlog/broker';
 import { type Broker, type LogBounds, MissingStream, type Session } from '@commitlog/broker';
 import { contentTypeOf, startOf, traitsOf } from '@commitlog/broker/internal';
@@ -28,7 +27,6 @@ import { followPages, lineageAt, readPage, requireReadable, type Values } from '
 export interface ClusterStreamsComponents {
   readonly clusterId: string;
   readonly broker: Pick<Broker, 'session'>;
-  readonly features: Features;
   readonly clock: Clock;
 }
 
@@ -218,19 +216,17 @@ function stateOf(log: CatalogLog, { endOffset, isClosed }: LogBounds, clusterId:
 async function pagesOf(
   log: CatalogLog,
   { streams }: Session,
-  { clusterId, features }: ClusterStreamsComponents,
+  { clusterId }: ClusterStreamsComponents,
 ): Promise<(values: Values, bounds: Omit<LogBounds, 'startOffset'>) => Page> {
   requireReadable(log);
   const settings = { ...settingsOf(log, clusterId), ...((await streams.hasDeadLetters(log)) && { isPrivate: true }) };
   return ({ values, next, sparse, lineage }, { endOffset, isClosed }) => {
     // Records that were appended since the end was confirmed may follow it.
     const isAtEnd = next >= endOffset;
-    // An older node would take an event id with a lineage for that of another stream.
-    const shown = features.has('eventLineages') ? lineage : undefined;
     return {
       values,
       next,
-      lineage: shown,
+      lineage,
       isAtEnd,
       isClosed: isAtEnd && isClosed,
       ...(sparse && { sparse }),

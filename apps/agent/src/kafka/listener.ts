@@ -1,6 +1,5 @@
 import { setMaxListeners } from 'node:events';
 import { ApiError } from '@commitlog/api';
-import { upgradeAdvice } from '@commitlog/api/peer';
 import type { ServerTls } from '@commitlog/auth/server';
 import { AgentError } from '@commitlog/cluster';
 import { addressText } from '@commitlog/cluster/internal';
@@ -147,12 +146,10 @@ export class KafkaListener {
     const { signal } = this.#stopping;
     for (let attempt = 1; !signal.aborted; attempt += 1) {
       try {
-        if (node.features.has('kafka')) {
-          this.#announce(await brokerIdOf(node.identity.nodeId, node.system.store, signal));
-          this.#hasId = true;
-          this.#wakeup.ring();
-          return;
-        }
+        this.#announce(await brokerIdOf(node.identity.nodeId, node.system.store, signal));
+        this.#hasId = true;
+        this.#wakeup.ring();
+        return;
       } catch (error) {
         logger.debug({ error }, 'this node has no broker id yet');
       }
@@ -177,8 +174,7 @@ export class KafkaListener {
 
   /** Why this node should not tell clients about the cluster. */
   get #problem(): string | undefined {
-    const { features, log, system } = this.#with.node;
-    if (!features.has('kafka')) return `Kafka's clients need a finished upgrade: ${upgradeAdvice}`;
+    const { log, system } = this.#with.node;
     // A node that is cut off would name itself as the only broker, and keep its clients.
     const hasLeader = log.member.leader !== null || (system.opened?.member.leader ?? null) !== null;
     return this.#hasId && hasLeader ? undefined : 'this node does not reach a quorum of the cluster';

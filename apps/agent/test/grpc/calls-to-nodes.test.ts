@@ -54,12 +54,7 @@ async function sentBy(ask: Ask): Promise<readonly Sent[]> {
   return sent;
 }
 
-const claim = (forwarding: Forwarding, hasClaims: boolean): unknown =>
-  claimSender('n1', { forwarding, features: { has: () => hasClaims } as never, liveness: { mayAnswer: () => true } })(
-    'n2',
-    1,
-    '',
-  );
+const claim: Ask = (forwarding) => claimSender('n1', { forwarding, liveness: { mayAnswer: () => true } })('n2', 1, '');
 
 const sizes: Ask = (forwarding) =>
   new LogSizes({ replicas: { openReplicaOf: () => undefined }, peers: () => ['n2'], forwarding }).of([
@@ -79,7 +74,7 @@ test.for<[string, number, boolean, Ask]>([
   ['getLogSizes', 1000, false, sizes],
   ['listThrottled', 1000, false, quotas],
   ['checkBucket', 12_000, false, (forwarding) => probeSender(forwarding)('n2', 'probe')],
-  ['claimSpace', 2000, false, (forwarding) => claim(forwarding, true)],
+  ['claimSpace', 2000, false, claim],
   ['getMember', 15_000, true, (forwarding) => memberAsker(forwarding)('n2', 'a', signal)],
   ['getMember', 4000, true, (forwarding) => inspector(forwarding).getMember(request)],
   ['getChecksums', 4000, true, (forwarding) => inspector(forwarding).getChecksums(request)],
@@ -88,11 +83,9 @@ test.for<[string, number, boolean, Ask]>([
   expect(await sentBy(ask)).toEqual([{ method, client: undefined, timeoutMs, endsWithCaller }]);
 });
 
-test.for<[string, string, Ask]>([
-  ['seal', '1 ', (forwarding) => sealSender(forwarding)('n2', request)],
-  ['getClusterStatus', '1 compaction', (forwarding) => claim(forwarding, false)],
-])('%s counts as passed on, although it has no client', async ([method, client, ask]) => {
-  expect(await sentBy(ask)).toEqual([{ method, client, timeoutMs: 2000, endsWithCaller: false }]);
+test('seal counts as passed on, although it has no client', async () => {
+  const sent = await sentBy((forwarding) => sealSender(forwarding)('n2', request));
+  expect(sent).toEqual([{ method: 'seal', client: '1 ', timeoutMs: 2000, endsWithCaller: false }]);
 });
 
 test.for([

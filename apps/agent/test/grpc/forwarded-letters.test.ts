@@ -1,5 +1,4 @@
 import { type CallContext, fromStatus, logV1 } from '@commitlog/api';
-import { featuresOf } from '@commitlog/api/peer';
 import { brokerWith, caller, readAll } from '@commitlog/broker/test/test-broker.js';
 import { MemoryCatalog } from '@commitlog/catalog/test/records/memory-catalog.js';
 import { encodeBatch } from '@commitlog/record';
@@ -19,11 +18,12 @@ it('a letter that was passed on does not reach a log that has taken the name mea
   const { catalog, logs, call } = await withLetters();
   const sent: Uint8Array[] = [];
   const stream = {
-    write: (request: logV1.AppendRequest) => sent.push(logV1.AppendRequest.encode(request).finish()),
+    write: ({ action }: { action: { value: logV1.AppendRequest } }) =>
+      sent.push(logV1.AppendRequest.encode(action.value).finish()),
     [Symbol.asyncIterator]: () => ({ next: () => new Promise(() => {}) }),
   };
-  const forwarding = { open: () => ({ channel: { client: () => ({ append: () => stream }) } }) };
-  const first = brokerWith({ logs, forwarding, features: featuresOf(() => 6) });
+  const forwarding = { open: () => ({ channel: { client: () => ({ appendMany: () => stream }) } }) };
+  const first = brokerWith({ logs, forwarding });
   void first.session(caller).append(call, encodeBatch([{ value: Buffer.from('tea') }]));
   await expect.poll(() => sent.length).toBe(1);
   await catalog.delete(call.log);

@@ -1,5 +1,4 @@
 import type { CallContext } from '@commitlog/api';
-import { featuresOf, protocolNumbers } from '@commitlog/api/peer';
 import { TokenKeys, Tokens } from '@commitlog/auth';
 import { brokerWith } from '@commitlog/broker/test/test-broker.js';
 import type { Catalog } from '@commitlog/catalog';
@@ -19,26 +18,18 @@ function contextOf(mayUse: CallContext['mayUse'] = () => true): CallContext {
   return { principal, mayUse, timesForwarded: 0, signal: new AbortController().signal } as unknown as CallContext;
 }
 
-function serviceWith(
-  catalog: Catalog | undefined = new MemoryCatalog(['n1']),
-  protocol: number = protocolNumbers.requests,
-) {
-  const features = featuresOf(() => protocol);
-  const broker = brokerWith({
-    logs: () => catalog && { catalog },
-    features,
-  });
+function serviceWith(catalog: Catalog = new MemoryCatalog(['n1'])) {
+  const broker = brokerWith({ logs: () => ({ catalog }) });
   const quotas = {} as never;
-  return logsService({ broker, features, tokens, addressOf, sizes, quotas, clock, rewindRestored: async () => {} });
+  return logsService({ broker, tokens, addressOf, sizes, quotas, clock, rewindRestored: async () => {} });
 }
 
 const listed = { prefix: '', after: '', limit: 0, deleted: false };
 
 describe('the service that manages logs', () => {
-  it('purges only with an id, and only when all nodes can', async () => {
+  it('purges only with an id', async () => {
     const purge = (logId: string) => serviceWith().purgeLog({ log: 'orders', logId }, contextOf());
     await expect(purge('')).rejects.toMatchObject({ code: 'INVALID_REQUEST' });
-    await expect(purge('1f')).rejects.toMatchObject({ code: 'FAILED_PRECONDITION' });
   });
 
   it('undeletes the latest log with a name, on any page of the deleted logs', async () => {
@@ -133,34 +124,15 @@ describe('the service that manages logs', () => {
     await expect(stranger).rejects.toMatchObject({ code: 'PERMISSION_DENIED' });
   });
 
-  it('explains why a cluster with older nodes has one log', async () => {
-    const service = logsService({
-      rewindRestored: async () => {},
-      sizes,
-      quotas: {} as never,
-      broker: brokerWith({ features: featuresOf(() => 1) }),
-      features: featuresOf(() => 1),
-      tokens,
-      addressOf,
-      clock,
-    });
-    await expect(service.createLog({ log: 'orders', retention: undefined }, contextOf())).rejects.toMatchObject({
-      code: 'FAILED_PRECONDITION',
-      message: expect.stringContaining('cluster status'),
-    });
-  });
-
-  it('creates a token that describes a log or group once all nodes would accept it', async () => {
+  it('creates a token that describes a log or group', async () => {
     const request = { logs: ['billing'], actions: ['describe'], groups: [], adminGroups: [], ttlMs: 60_000n };
-    const create = (protocol: number, allowed: string) =>
-      serviceWith(undefined, protocol).createToken(
+    const create = (allowed: string) =>
+      serviceWith().createToken(
         request,
         contextOf((_name, _actions, _isRequired, kind = 'log') => kind === allowed),
       );
-    const { describeTokens } = protocolNumbers;
-    for (const kind of ['log', 'group']) expect(await create(describeTokens, kind)).toHaveProperty('token');
-    await expect(create(describeTokens, 'nothing')).rejects.toMatchObject({ code: 'PERMISSION_DENIED' });
-    await expect(create(describeTokens - 1, 'log')).rejects.toMatchObject({ code: 'FAILED_PRECONDITION' });
+    for (const kind of ['log', 'group']) expect(await create(kind)).toHaveProperty('token');
+    await expect(create('nothing')).rejects.toMatchObject({ code: 'PERMISSION_DENIED' });
   });
 
   it('creates a token for the partitions of a log, also while the catalog has no leader', async () => {

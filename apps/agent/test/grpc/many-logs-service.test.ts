@@ -63,7 +63,7 @@ function serviceWith(
     return Object.assign(real, Object.fromEntries(checked));
   };
   const broker = { session, throttle: quotas.throttle.bind(quotas) };
-  const components = { broker, features: { has: () => true }, observeAppend: () => () => {} };
+  const components = { broker, observeAppend: () => () => {} };
   return new ManyLogsService({ ...components, clock: nodeClock } as unknown as Components);
 }
 

@@ -4,7 +4,7 @@ import { consumerGroupHandlers, Topics } from '@commitlog/kafka-broker/internal'
 import { TaskLimit } from '@commitlog/runtime';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
 import { consumerGroupHeartbeatV1, listGroupsV5, offsetCommitV9, offsetFetchV9 } from '@platformatic/kafka/apis';
-import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { type Agent, createTestCluster, type TestCluster } from '../../src/index.js';
 import { connected, kafkajs, sessionOn } from './clients.js';
 import { wireTo } from './wire.js';
@@ -180,11 +180,5 @@ it('refuses a wrong request, or any before all nodes are upgraded, and stores no
   });
   expect(await join(['orders'], null, 'mine')).toMatchObject({ errorCode: errorCodes.UNSUPPORTED_ASSIGNOR });
   for (const epoch of [0, -2, -3]) expect(await beat(epoch)).toMatchObject({ errorCode: errorCodes.INVALID_REQUEST });
-  const { node } = coordinator();
-  using _ = vi.spyOn(node.features, 'has').mockImplementation((feature) => feature !== 'consumerProtocol');
-  expect(await join(['orders'])).toMatchObject({
-    errorCode: errorCodes.UNSUPPORTED_VERSION,
-    errorMessage: expect.stringContaining('use group.protocol=classic'),
-  });
-  expect(await node.groups.kafka.describe('refused')).toBeUndefined();
+  expect(await coordinator().node.groups.kafka.describe('refused')).toBeUndefined();
 });

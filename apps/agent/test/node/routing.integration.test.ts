@@ -9,7 +9,7 @@ import {
   manyLogsV1,
   ServerCredentials,
 } from '@commitlog/api';
-import { featuresOf, protocolNumbers, requestsV1 } from '@commitlog/api/peer';
+import { featuresOf, peerProtocol, requestsV1 } from '@commitlog/api/peer';
 import type { Session } from '@commitlog/broker';
 import { brokerWith, caller } from '@commitlog/broker/test/test-broker.js';
 import { MemoryCatalog } from '@commitlog/catalog/test/records/memory-catalog.js';
@@ -59,7 +59,7 @@ class Front {
       credentials: ChannelCredentials.createInsecure(),
       clock: nodeClock,
     });
-    const features = featuresOf(() => protocolNumbers.manyLogs);
+    const features = featuresOf(() => peerProtocol.max);
     const broker = brokerWith({
       ...{ self: name, main: log, forwarding, clock, random, features, createsLogs },
       logs: () => ({
@@ -75,7 +75,7 @@ class Front {
     });
     const unused = () => Promise.reject(new Error('these tests set no quotas'));
     const services = clientServices(addressOf, {
-      ...{ broker, features, clock, clusterId: 'test', legacyClients: false, gossip: { members: () => [] } },
+      ...{ broker, clock, clusterId: 'test', legacyClients: false, gossip: { members: () => [] } },
       ...{ followers: { report: () => [] }, tokens: {} as never, groups: {} as never, admin: { log } as never },
       ...{ sizes: {} as never, syncOfNodes: {} as never, zoneOf: () => undefined },
       quotas: { setQuota: unused, listQuotas: unused, deleteQuota: unused },

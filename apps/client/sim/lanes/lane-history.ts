@@ -16,7 +16,7 @@ import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import type { LetterHistory } from '../letter-history.js';
 import type { LogModel } from '../log-model.js';
-import { type Plan, sharesFromMs } from '../plan.js';
+import type { Plan } from '../plan.js';
 import { lossesIn, type Share, sharesAt, sharesIn, sharesOnlyIn } from '../shares.js';
 import { isOrdered } from './promised-order.js';
 import type { Outcome } from './workload.js';
@@ -188,10 +188,8 @@ export class LaneHistory {
       if ((progress?.sequence ?? 0) < (former?.progress?.sequence ?? 0))
         world.violated('progress never goes back', this.#log.id);
     }
-    if (now.progress !== undefined && world.nowMs < world.plan.storesProgressMs)
-      world.violated('progress is stored only after the upgrade', this.#log.id);
     const by = laneKindOf(now.sharedFormat ?? now.kept?.[0]?.format);
-    if ((now.shares ?? now.kept) !== undefined && world.nowMs < sharesFromMs(world.plan, by))
+    if ((now.shares ?? now.kept) !== undefined && by === 'key-or-record' && world.nowMs < world.plan.upgradedMs)
       world.violated('shares are stored only after the upgrade', this.#log.id);
   }
 

@@ -65,13 +65,6 @@ export const laneMutants: readonly Mutant[] = [
     ],
   },
   {
-    name: 'lanes-progress-before-the-upgrade',
-    trap: 'progress is stored while a node of an earlier release may coordinate',
-    patches: [
-      { file: 'packages/groups/src/coordinator.ts', find: 'this.#with.storesProgress?.() === false', replace: 'false' },
-    ],
-  },
-  {
     name: 'lanes-release-without-progress',
     trap: 'an orderly handover repeats finished records',
     patches: [

@@ -93,8 +93,6 @@ export const shareMutants: readonly Mutant[] = [
   {
     name: 'shares-before-the-upgrade',
     trap: 'a log is split while a node of an earlier release may coordinate',
-    patches: [
-      { file: 'packages/groups/src/coordinator.ts', find: ' && this.#with.hasShares?.(by) !== false', replace: '' },
-    ],
+    patches: [{ file: 'packages/groups/src/coordinator.ts', find: ' && isKnown', replace: '' }],
   },
 ];

@@ -1,5 +1,4 @@
 import { ApiError, homesOf } from '@commitlog/api';
-import type { Features } from '@commitlog/api/peer';
 import type { CatalogLog } from '@commitlog/catalog';
 import { appendTimeOf, baseOffsetOf, batchBytesMaxLargest, batches } from '@commitlog/record';
 import { batchWithin, RecordWalk } from '@commitlog/record/format';
@@ -18,7 +17,6 @@ import { stableEndOf } from './stable-end.js';
 export interface KeyLookupsComponents extends RepeatComponents {
   readonly router: Pick<LogRouter, 'read' | 'expectsLeader'>;
   readonly reader: Pick<LogReader, 'read'>;
-  readonly features: Features;
 }
 
 const budgetBytes = { default: 256 * 1024 ** 2, max: 4 * 1024 ** 3 } as const;
@@ -99,11 +97,9 @@ export class KeyLookups {
   }
 
   #onReplica(log: string, wanted: Wanted, caller: Caller): Promise<Buffer | undefined> {
-    const { router, features } = this.#with;
+    const { router } = this.#with;
     const search = (localStart: () => number, replica?: ServedLog): Promise<Buffer | undefined> =>
       this.#search({ ...wanted, call: { log }, caller, localStart, replica, readBytes: 0, historyEnd: 0 });
-    // During an upgrade, another node can only send its records.
-    if (!features.has('keyLookups')) return search(() => 0);
     return router.read(log, caller, {
       here: (replica, found) => search(() => localStartOf(found, replica), replica),
       // A fork has the records of its source while it is empty.

@@ -1,5 +1,4 @@
 import { ApiError, offsetOutOfRange, type Security } from '@commitlog/api';
-import type { Features } from '@commitlog/api/peer';
 import type { CatalogLog, LogFork } from '@commitlog/catalog';
 import { startOf } from '@commitlog/catalog/internal';
 import type { ReadFrom, ServedLog } from '@commitlog/replicated-log';
@@ -9,7 +8,7 @@ import { traitsOf } from '../calls/log-traits.js';
 import { ReadScope } from '../calls/read-scope.js';
 import type { LogBounds, ReadOptions, Slice, Slices } from '../calls/read-types.js';
 import { deadLetterSourceOf, mayHaveDeadLetters, requireSource } from '../calls/source-denials.js';
-import { gapsRefused, isNoAnswer, needsUpgrade, unstored } from '../routing/errors.js';
+import { gapsRefused, isNoAnswer, unstored } from '../routing/errors.js';
 import type { LogPeer } from '../routing/log-peer.js';
 import type { LogRouter } from '../routing/log-router.js';
 import { type RepeatComponents, repeatUntilDeadline } from '../routing/repeat.js';
@@ -23,7 +22,6 @@ export interface LogReaderComponents extends RepeatComponents {
   /** The id of this node. */
   readonly self: string;
   readonly router: LogRouter;
-  readonly features: Features;
   readonly logs: () => Pick<Logs, 'catalog' | 'changes' | 'isFullFollower'> | undefined;
   /** This node's replica of the catalog. Called only after a log was found there. */
   readonly catalogReplica: () => Replica;
@@ -57,8 +55,7 @@ export class LogReader {
 
   /** The bounds of a log, as its leader confirms them after the call. */
   async bounds(log: string, caller: Caller, options: WantedLog = {}): Promise<LogBounds> {
-    const { router, features } = this.#with;
-    if (!features.has('requests')) throw needsUpgrade('HTTP requests to logs');
+    const { router } = this.#with;
     let { entry } = options;
     return await repeatUntilDeadline(caller, this.#with, (limited) => {
       const wanted = { ...options, entry };
@@ -86,26 +83,18 @@ export class LogReader {
     const deadLetterSource = mayBeDenied ? await deadLetterSourceOf(log, logs()!.catalog) : undefined;
     const requireVisible = (slice?: Slice): void => {
       if (deadLetterSource !== undefined) requireSource(security, caller.principal, log.name, deadLetterSource);
-      if (!options.acceptsGaps) this.#requireNoGaps(log, slice);
+      // A client that does not expect gaps would report one as damage, perhaps days later.
+      const isCompacted = (log.settings.compaction ?? slice?.compaction) !== undefined;
+      if (isCompacted && !options.acceptsGaps) throw gapsRefused(log.name);
     };
     requireVisible();
     for await (const slice of this.#slicesOf(found, call, options, caller)) {
-      // The policy or the protocol number may have changed.
+      // The policy may have changed, or the log may have become compacted.
       requireVisible(slice);
       yield deadLetterSource === undefined ? slice : { ...slice, deadLetterSource };
       // The read may have continued by offset, in a fork or on another node. Then it would wait.
       if (isBlocked(slice) && !waitsAt(slice.nextOffset, options)) return;
     }
-  }
-
-  /**
-   * Earlier SDKs would report a gap as damage, perhaps days later. During an upgrade no log has
-   * gaps, and older nodes pass on reads without `acceptsGaps`. A read from that time ends here,
-   * and so does one that began before its log became compacted.
-   */
-  #requireNoGaps({ name, settings }: CatalogLog, slice?: Slice): void {
-    if ((settings.compaction ?? slice?.compaction) === undefined) return;
-    if (this.#with.features.has('compaction') || slice?.compaction?.generation) throw gapsRefused(name);
   }
 
   #slicesOf(found: LocatedLog, call: Call, options: ReadOptions, caller: Caller): Slices {

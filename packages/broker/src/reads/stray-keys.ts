@@ -1,5 +1,4 @@
 import { ApiError, partitionOf } from '@commitlog/api';
-import type { Features } from '@commitlog/api/peer';
 import type { CatalogLog } from '@commitlog/catalog';
 import { keyPlacementOf, withKeyFence } from '@commitlog/catalog/internal';
 import { isLocalTombstone, isTombstone, recordsFrom } from '@commitlog/record';
@@ -7,13 +6,12 @@ import type { ServedLog } from '@commitlog/replicated-log';
 import { bufferOf, hasErrorCode } from '@commitlog/runtime';
 import type { Call, Caller } from '../calls/call.js';
 import type { CheckedKeys, FoundStrayKeys, StrayKeySearch } from '../calls/read-types.js';
-import { needsUpgrade, withApiErrors } from '../routing/errors.js';
+import { withApiErrors } from '../routing/errors.js';
 import type { LogRouter } from '../routing/log-router.js';
 import { readReplica } from './replica-reads.js';
 
 export interface StrayKeysComponents {
   readonly router: Pick<LogRouter, 'lead'>;
-  readonly features: Features;
 }
 
 const keysMax = 10_000;
@@ -35,8 +33,7 @@ export class StrayKeys {
   }
 
   async find(log: string, search: StrayKeySearch, caller: Caller): Promise<FoundStrayKeys> {
-    const { router, features } = this.#with;
-    if (!features.has('strayKeys')) throw needsUpgrade('deletions in all partitions');
+    const { router } = this.#with;
     if (search.keys.length > keysMax) {
       throw new ApiError('INVALID_REQUEST', `expected at most ${keysMax} keys, got ${search.keys.length}: divide them`);
     }

@@ -1,4 +1,3 @@
-import type { Features } from '@commitlog/api/peer';
 import { batchBytesMaxLargest, batches } from '@commitlog/record';
 import { defaultTimeOf, plainOf, RecordWalk } from '@commitlog/record/format';
 import { type ServedLog, type TimeRange, TimeRanges } from '@commitlog/replicated-log';
@@ -14,7 +13,6 @@ import { ScanTurns } from './scan-turns.js';
 export interface TimeSearchesComponents {
   readonly router: Pick<LogRouter, 'read'>;
   readonly reader: Pick<LogReader, 'read'>;
-  readonly features: Features;
   readonly clock: Clock;
 }
 
@@ -73,7 +71,7 @@ export class TimeSearches {
     caller: Caller,
     options: TimeSearchOptions = {},
   ): Promise<TimedOffset | undefined> {
-    const { router, reader, features } = this.#with;
+    const { router, reader } = this.#with;
     let { logId } = call;
     // The reader decides whether the caller may see this log.
     for await (const slice of reader.read(call, { from: 'end', scope: 'stored' }, caller)) {
@@ -88,20 +86,9 @@ export class TimeSearches {
           withApiErrors(this.#search({ ...options, log: call.log, replica, time, signal: caller.signal })),
           caller.signal,
         ),
-      there: (peer) =>
-        features.has('timeSearches')
-          ? peer.findTime(found, time, options)
-          : this.#searchAll(peer.read(found, { from: 'start', linearizable: true, acceptsGaps: true }), time),
+      there: (peer) => peer.findTime(found, time, options),
       empty: () => undefined,
     });
-  }
-
-  /** During an upgrade, another node can only send its records. */
-  async #searchAll(slices: AsyncIterable<Slice>, wanted: WantedTime): Promise<TimedOffset | undefined> {
-    const all = { firstOffset: 0, nextOffset: Number.POSITIVE_INFINITY };
-    if (wanted === 'highest') return (await this.#scan(slices, all)).highest;
-    const { highest, highestTime } = await this.#scan(slices, { ...all, time: wanted });
-    return highestTime >= wanted ? highest : undefined;
   }
 
   /** The records after the stable end may still be aborted, so no range remembers them. */

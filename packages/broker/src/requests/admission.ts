@@ -1,5 +1,4 @@
 import { ApiError } from '@commitlog/api';
-import type { Features } from '@commitlog/api/peer';
 import type { CatalogLog } from '@commitlog/catalog';
 import { isSealed, mayLackSeal } from '@commitlog/catalog/internal';
 import { BatchError, isTombstone, type RecordView, records } from '@commitlog/record';
@@ -20,7 +19,6 @@ export interface AdmissionComponents extends EventSources, MisplacedKeysComponen
   readonly placements: Pick<PlacementChecks, 'noteWrite'>;
   readonly logs: () => Logs | undefined;
   readonly router: LogRouter;
-  readonly features: Features;
   readonly uses: Pick<StreamUses, 'use'>;
 }
 
@@ -110,9 +108,9 @@ export class Admission {
     append: (refusalIfNew: ApiError | undefined) => Promise<Result>,
   ): Promise<Result> {
     const { log } = appender;
-    const { features, uses, placements } = this.#with;
+    const { uses, placements } = this.#with;
     // A request has named its type, and its body was parsed to cut it into records.
-    if (!isRequest) requireContentType(log, batch, features);
+    if (!isRequest) requireContentType(log, batch);
     uses.use(log);
     const all = (): Iterable<RecordView> => recordsOf(batch);
     const moved = allowsMovedKeys ? undefined : this.#movedKeys.refusalOf(appender, all);
@@ -150,18 +148,17 @@ function missingKey({ name, settings }: CatalogLog, batch: Buffer): ApiError | u
 
 /**
  * HTTP clients get the records of such a log as one JSON array, which a single other record would
- * break. They get a tombstone as `null`, but not from the nodes of earlier releases.
+ * break. They get a tombstone as `null`.
  *
  * @throws ApiError `INVALID_REQUEST` if the log takes only JSON, and a value is something else
  */
-export function requireContentType({ name, stream }: CatalogLog, batch: Buffer, features: Features): void {
+export function requireContentType({ name, stream }: CatalogLog, batch: Buffer): void {
   if (stream === undefined || !isJson(stream.contentType)) return;
   for (const record of recordsOf(batch)) {
-    if (isTombstone(record) && features.has('compaction')) continue;
+    if (isTombstone(record)) continue;
     try {
       JSON.parse(decoder.decode(record.value));
     } catch (cause) {
-      // Earlier SDKs recognize this error by the start of its message.
       const message = `log "${name}" takes only JSON, because it has the type ${stream.contentType}: ${(cause as Error).message}. No record of this batch was appended`;
       throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'batch', problem: 'not-json' }, cause });
     }

@@ -1,5 +1,4 @@
 import { ApiError } from '@commitlog/api';
-import type { Features } from '@commitlog/api/peer';
 import { baseSequenceOf, producerIdOf } from '@commitlog/record';
 import type { ServedLog } from '@commitlog/replicated-log';
 import type { Clock } from '@commitlog/runtime';
@@ -18,7 +17,6 @@ export interface EarlyBatchInit {
 
 export interface EarlyBatchComponents {
   readonly logs: () => Logs | undefined;
-  readonly features: Features;
   readonly clock: Clock;
 }
 
@@ -54,9 +52,9 @@ export class EarlyBatch {
 
   /** @returns whether the log may take this batch as the first of its producer */
   beginAttempt(): boolean {
-    const { features, clock } = this.#with;
+    const { clock } = this.#with;
     this.#hasWaited = this.#init.isAfterOwn || clock.monotonicMs() >= (this.#waitsUntilMs ?? Number.POSITIVE_INFINITY);
-    return this.#hasWaited && !this.#isInTheWay && features.has('anyFirstSequence');
+    return this.#hasWaited && !this.#isInTheWay;
   }
 
   /** `undefined` unless the replica has found a gap that an earlier batch may still close. */

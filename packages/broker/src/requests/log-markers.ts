@@ -1,4 +1,3 @@
-import type { Features } from '@commitlog/api/peer';
 import type { Forwarding } from '@commitlog/cluster';
 import { ofThisNode } from '@commitlog/cluster/internal';
 import type { Marker } from '@commitlog/replicated-log';
@@ -8,7 +7,7 @@ import type { AppendScheduler } from '../append/scheduler.js';
 import type { Obstacle } from '../append/wait.js';
 import type { MarkedLog, WaitReason } from '../calls/append-types.js';
 import type { Caller } from '../calls/call.js';
-import { needsUpgrade, withApiErrors } from '../routing/errors.js';
+import { withApiErrors } from '../routing/errors.js';
 import type { EventSources } from '../routing/log-events.js';
 import type { LogRouter } from '../routing/log-router.js';
 import type { Appender, LocatedLog } from '../routing/routes.js';
@@ -23,7 +22,6 @@ export interface LogMarkersComponents extends EventSources {
   readonly router: LogRouter;
   readonly admission: Admission;
   readonly forwarding: Pick<Forwarding, 'open'>;
-  readonly features: Features;
 }
 
 type MarkerForwarder = Forwarder<ForwardedMarker, 'marked'>;
@@ -42,8 +40,7 @@ export class LogMarkers {
 
   /** See `Broker.mark`. */
   async mark(log: MarkedLog, marker: Marker, call: Pick<Caller, 'signal' | 'timesForwarded'>): Promise<void> {
-    const { scheduler, features } = this.#with;
-    if (!features.has('transactions')) throw needsUpgrade('transactions');
+    const { scheduler } = this.#with;
     // An error may reach a client, so it must not suggest the names of other logs.
     const caller = {
       principal: ofThisNode.principal,

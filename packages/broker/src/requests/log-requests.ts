@@ -1,5 +1,4 @@
 import { ApiError } from '@commitlog/api';
-import type { Features } from '@commitlog/api/peer';
 import { subjectOf } from '@commitlog/auth/server';
 import type { Forwarding } from '@commitlog/cluster';
 import { ofThisNode } from '@commitlog/cluster/internal';
@@ -27,14 +26,13 @@ export interface LogRequestsComponents {
   readonly router: LogRouter;
   readonly admission: Admission;
   readonly forwarding: Pick<Forwarding, 'open'>;
-  readonly features: Features;
   readonly random: Random;
 }
 
 /** The log that a request is for. Another log with its name does not get the request. */
 export interface RequestedLog {
   readonly name: string;
-  /** Absent in requests that earlier releases pass on. */
+  /** Without it, any log with this name gets the request. */
   readonly id: string | undefined;
 }
 
@@ -107,7 +105,6 @@ export class LogRequests {
     if (isGatewayProducer(producer)) {
       throw new ApiError('INVALID_REQUEST', 'the id of a producer cannot begin with a space');
     }
-    if (!this.#with.features.has('producerOwners')) return producer;
     const { id, epoch, sequence } = producer;
     return { id, epoch, sequence, owner: subjectOf(principal) };
   }

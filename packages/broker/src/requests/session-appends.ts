@@ -1,11 +1,9 @@
 import { ApiError } from '@commitlog/api';
 import type { Forwarding } from '@commitlog/cluster';
-import { isCompressed } from '@commitlog/record';
 import type { AppendScheduler, ScheduledClient } from '../append/scheduler.js';
 import type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerRequest } from '../calls/append-types.js';
 import type { Caller } from '../calls/call.js';
 import type { Permissions } from '../calls/permissions.js';
-import { needsUpgrade } from '../routing/errors.js';
 import { batchWire } from './append-wires.js';
 import { Forwarder } from './forwarder.js';
 import {
@@ -23,14 +21,12 @@ export interface SessionAppendsComponents extends RecordAppendComponents {
 
 /** Checks a session's batches and single records, and submits them. Also opens its producers. */
 export class SessionAppends {
-  readonly #with: SessionAppendsComponents;
   readonly #permissions: Permissions;
   readonly #client: ScheduledClient;
   readonly #context: SessionContext;
 
   constructor(caller: Caller, permissions: Permissions, components: SessionAppendsComponents) {
     this.#permissions = permissions;
-    this.#with = components;
     const { scheduler, router, forwarding } = components;
     this.#client = scheduler.client();
     const forwarder = new Forwarder(router, (node) => batchWire(forwarding.open(node, caller)));
@@ -40,8 +36,6 @@ export class SessionAppends {
   append(call: AppendCall, batch: Buffer, options: AppendOptions = {}): Promise<Appended> {
     try {
       const log = this.#permitted(call, options.group);
-      const unknown = this.#unknownKind(batch, options);
-      if (unknown !== undefined) return this.#client.refuse(log, unknown);
       const append = new BatchAppend(log, call, batch, options, this.#context);
       return append.until(this.#client.submit(append));
     } catch (error) {
@@ -80,23 +74,7 @@ export class SessionAppends {
   #permitted(call: AppendCall, group?: string): string {
     const log = this.#permissions.require('produce', call.log);
     if (group === undefined) return log;
-    if (!this.#with.features.has('requests')) throw needsUpgrade('consumer groups');
     this.#permissions.requireGroup('join', group);
     return log;
   }
-
-  /**
-   * Refuses an append until all nodes know its kind. The error is retryable, because the
-   * client may have learned of the upgrade from another node a moment earlier than this one.
-   */
-  #unknownKind(batch: Buffer, { registersProducer, isTransactional }: AppendOptions): ApiError | undefined {
-    const { features } = this.#with;
-    if (!features.has('compression') && isCompressed(batch)) return notYet('compressed batches');
-    if (isTransactional && !features.has('transactions')) return notYet('transactions');
-    return registersProducer && !features.has('kafka') ? notYet("Kafka's producers") : undefined;
-  }
-}
-
-function notYet(feature: string): ApiError {
-  return new ApiError('UNAVAILABLE', needsUpgrade(feature).message, { retryAfterMs: 100 });
 }

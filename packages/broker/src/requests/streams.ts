@@ -1,5 +1,4 @@
 import { ApiError, homesOf, isLogName } from '@commitlog/api';
-import type { Features } from '@commitlog/api/peer';
 import type { CatalogEntry, CatalogLog, LogStream, PartitionedLog } from '@commitlog/catalog';
 import { contentTypeOf, isForksOnly, isSealed, mayLackSeal, startOf } from '@commitlog/catalog/internal';
 import type { LogRequest, RequestResult, ServedLog } from '@commitlog/replicated-log';
@@ -11,7 +10,6 @@ import type { Permissions } from '../calls/permissions.js';
 import type { LogBounds } from '../calls/read-types.js';
 import type { LogReader, LogReaderComponents } from '../reads/log-reader.js';
 import { boundsOf } from '../reads/stable-end.js';
-import { needsUpgrade } from '../routing/errors.js';
 import type { LogRouter } from '../routing/log-router.js';
 import { isPartitioned, NameResolver } from '../routing/name-resolver.js';
 import type { Logs } from '../routing/routes.js';
@@ -22,7 +20,6 @@ export interface StreamsComponents extends Pick<LogReaderComponents, 'security'>
   /** The id of this node. */
   readonly self: string;
   readonly logs: () => Logs | undefined;
-  readonly features: Features;
   readonly router: LogRouter;
   readonly reader: LogReader;
   readonly requests: LogRequests;
@@ -213,9 +210,7 @@ export class Streams {
   }
 
   get #logs(): Logs {
-    const { logs, features } = this.#with;
-    if (features.has('requests')) return logs()!;
-    throw needsUpgrade('streams');
+    return this.#with.logs()!;
   }
 
   /** A fork shows the records of its source to everyone who may read the fork. */
@@ -234,8 +229,7 @@ export class Streams {
    * of the catalog cannot catch up.
    */
   async #isUnsealed(entry: CatalogEntry): Promise<boolean> {
-    const { reader, features } = this.#with;
-    if (!features.has('seals')) return false;
+    const { reader } = this.#with;
     const call = { log: entry.log.name, logId: entry.log.id, entry };
     const options = { from: 'end', linearizable: true, uncommitted: true, scope: 'stored' } as const;
     try {

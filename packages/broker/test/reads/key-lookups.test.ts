@@ -50,7 +50,6 @@ function logOf(keys: (string | undefined)[], { archivedEnd = 0, bucket = Promise
   const components = {
     reader: { read },
     router,
-    features: { has: () => archivedEnd > 0 },
     clock: new SimulatedClock(),
   };
   const lookups = new KeyLookups(components as unknown as KeyLookupsComponents);

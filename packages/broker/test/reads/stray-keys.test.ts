@@ -1,5 +1,4 @@
 import { partitionOf } from '@commitlog/api';
-import { featuresOf, protocolNumbers } from '@commitlog/api/peer';
 import { encodeBatch, stampBatch } from '@commitlog/record';
 import { expect, it } from 'vitest';
 import { brokerWith, caller } from '../test-broker.js';
@@ -8,7 +7,7 @@ const partition = { count: 2, hash: 'crc32', index: 0 } as const;
 const [own, stray] = [0, 1].map((index) => ['a', 'd'].find((key) => partitionOf(key, partition) === index)!);
 
 /** The leader of a partition with a record for each of these keys. */
-function leaderOf(stored: string[], protocol: number = protocolNumbers.strayKeys) {
+function leaderOf(stored: string[]) {
   const log = { id: 'id', name: 'state/0', group: 'g', state: 'active', partition, settings: { compaction: {} } };
   const starts: number[] = [];
   const replica = {
@@ -24,7 +23,7 @@ function leaderOf(stored: string[], protocol: number = protocolNumbers.strayKeys
     },
   };
   const logs = { catalog: { find: async () => ({ log, replicas: [] }) }, replicas: { replicaOf: async () => replica } };
-  const broker = brokerWith({ features: featuresOf(() => protocol), logs: () => logs });
+  const broker = brokerWith({ logs: () => logs });
   const keys = [Buffer.from(own!), Buffer.from(stray!)];
   const find = async (fromOffset = 0, allowed = ['produce', 'consume']): Promise<number[]> => {
     const session = broker.session({
@@ -55,5 +54,4 @@ it('needs produce, consume if there are stray keys, and all nodes to know the ca
   for (const only of ['produce', 'consume']) {
     await expect(leaderOf([stray!]).find(0, [only])).rejects.toMatchObject({ code: 'PERMISSION_DENIED' });
   }
-  await expect(leaderOf([], protocolNumbers.strayKeys - 1).find()).rejects.toThrow('need a finished upgrade');
 });

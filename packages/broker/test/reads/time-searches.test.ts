@@ -1,4 +1,3 @@
-import { featuresOf, protocolNumbers } from '@commitlog/api/peer';
 import { compressBatch, encodeBatch, stampBatch } from '@commitlog/record';
 import { selfChosenIdMin } from '@commitlog/record/format';
 import { ReplicatedLogError } from '@commitlog/replicated-log';
@@ -14,10 +13,7 @@ const value = Buffer.alloc(270_000);
 const appendTime = 7000;
 
 /** A replica with a batch for each two of these times, by default from a Kafka producer. */
-function logOf(
-  times: number[],
-  { isOnOlderNode = false, indexedFrom = Number.POSITIVE_INFINITY, producerId = selfChosenIdMin } = {},
-) {
+function logOf(times: number[], { indexedFrom = Number.POSITIVE_INFINITY, producerId = selfChosenIdMin } = {}) {
   const replica = {
     firstOffset: 0,
     /** Each batch before this offset is an archived object. */
@@ -77,14 +73,11 @@ function logOf(
       }
     },
   };
-  const peer = { read: () => replica.read({ from: { offset: 0 } }) };
   const searches = new TimeSearches({
     clock: new SimulatedClock(),
-    features: featuresOf(() => protocolNumbers.timeSearches - Number(isOnOlderNode)),
     reader: { async *read() {} },
     router: {
-      read: (_log: string, _caller: unknown, { here, there }: Record<string, (given: unknown) => unknown>) =>
-        isOnOlderNode ? there!(peer) : here!(replica),
+      read: (_log: string, _caller: unknown, { here }: Record<string, (given: unknown) => unknown>) => here!(replica),
     },
   } as unknown as TimeSearchesComponents);
   const find = (time: WantedTime, signal = new AbortController().signal) =>
@@ -94,9 +87,9 @@ function logOf(
 
 const ascending = (length: number): number[] => Array.from({ length }, (_, at) => at);
 
-it.each([false, true])('finds the first record among unordered times; older node: %s', async (isOnOlderNode) => {
+it('finds the first record among unordered times', async () => {
   const times = [5, -1, 3, 9, 2, 2, 0, 7, 11, 4, 11, 1];
-  const { find } = logOf(times, { isOnOlderNode });
+  const { find } = logOf(times);
   const wanted = [10, 0, 6, 12, 5, 9, 11];
   const expected = wanted.map((time) => {
     const offset = times.findIndex((each) => each >= time);

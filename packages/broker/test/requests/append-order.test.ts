@@ -1,7 +1,6 @@
 import { EventEmitter, on, once } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ApiError, type logV1, toStatus } from '@commitlog/api';
-import { featuresOf, protocolNumbers } from '@commitlog/api/peer';
 import { encodeBatch, records } from '@commitlog/record';
 import { expect, it } from 'vitest';
 import { AppendScheduler } from '../../src/append/scheduler.js';
@@ -54,7 +53,6 @@ class Node {
       },
       clock: new TurningClock(),
       forwarding: { open: (node: string) => this.#callTo(node) },
-      features: featuresOf(() => protocolNumbers.manyLogs),
     };
     const scheduler = new AppendScheduler(components as never);
     const permissions = { require: (_action: string, log: string) => log };

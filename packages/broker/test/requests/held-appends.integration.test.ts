@@ -1,7 +1,6 @@
 /** Batches without a producer, many in flight, through brokers with real replicas. */
 import { EventEmitter, on } from 'node:events';
 import { ApiError, type logV1, toStatus } from '@commitlog/api';
-import { featuresOf } from '@commitlog/api/peer';
 import type { CatalogLog } from '@commitlog/catalog';
 import { LogChanges } from '@commitlog/catalog/internal';
 import { LogNodes } from '@commitlog/catalog/test/replicas/log-nodes.js';
@@ -32,7 +31,7 @@ function brokerOn(self: string): Broker {
   const { clock, catalog } = nodes.system;
   const logs = { catalog, replicas: nodes.running.get(self)!.replicas, changes: new LogChanges({ clock }) };
   return brokerWith({
-    ...{ self, clock, logs: () => logs, features: featuresOf(() => nodes.protocol) },
+    ...{ self, clock, logs: () => logs },
     observeWait: (reason: string, ms: number) => {
       longestMs[reason] = Math.max(longestMs[reason] ?? 0, ms);
     },
@@ -158,8 +157,6 @@ describe.each(['leader', 'follower'] as const)('on the %s', (role) => {
     await nodes.system.pass(5000);
     sent.push(numbered(other, 1, 0), numbered(session, 2, 57), numbered(session, 2, 58), numbered(session, 2, 57));
     expect(new Set(await nodes.system.result(Promise.all(sent)))).toEqual(new Set(['ok']));
-    nodes.protocol = 14;
-    expect(await nodes.system.result(numbered(session, 3, 57))).toBe('UNKNOWN_PRODUCER');
     expect(await nodes.valuesOf(log)).toEqual(['first', '1.0', '1.1', '2.57', '2.58']);
   });
 });

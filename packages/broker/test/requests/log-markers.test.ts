@@ -1,5 +1,3 @@
-import { featuresOf, protocolNumbers } from '@commitlog/api/peer';
-import { encodeBatch } from '@commitlog/record';
 import { ReplicatedLogError } from '@commitlog/replicated-log';
 import { expect, it, vi } from 'vitest';
 import type { Marker } from '../../src/index.js';
@@ -11,7 +9,7 @@ const stored = { ...orders, state: 'active', founders: ['n1'], settings: { repli
 const transaction = { id: 'pay', producerId: 2 ** 51, epoch: 0, number: 1, subject: 'ann', deadlineMs: 1 };
 
 /** A node that leads the log. Its copy of the catalog has `known` until it asks for `current`. */
-function nodeWith(known: object | undefined, current = known, protocol: number = protocolNumbers.transactions) {
+function nodeWith(known: object | undefined, current = known) {
   const [marked, refusals]: [string[], Error[]] = [[], []];
   const replica = {
     ...{ metadata: '', member: { isLeader: true, leader: 'n1/a', self: 'n1/a' } },
@@ -36,23 +34,10 @@ function nodeWith(known: object | undefined, current = known, protocol: number =
     replicas: { replicaOf: async () => replica },
     changes: { next: () => new Promise(() => {}) },
   };
-  const broker = brokerWith({ logs: () => logs, features: featuresOf(() => protocol) });
+  const broker = brokerWith({ logs: () => logs });
   const mark = (kind: Marker['kind']) => broker.mark(orders, { ...transaction, kind }, caller.signal);
   return { broker, mark, marked, refusals };
 }
-
-it('refuses markers and transactional batches until all nodes know them', async () => {
-  const { broker, mark, marked } = nodeWith(stored, stored, protocolNumbers.transactions - 1);
-  for (const kind of ['begin', 'abort'] as const) {
-    await expect(mark(kind)).rejects.toMatchObject({ code: 'FAILED_PRECONDITION' });
-  }
-  const batch = encodeBatch([{ value: Buffer.from('a') }], transaction);
-  const appended = broker
-    .session(caller)
-    .append({ log: 'orders' }, batch, { registersProducer: true, isTransactional: true });
-  await expect(appended).rejects.toThrow('transactions need a finished upgrade');
-  expect(marked).toEqual([]);
-});
 
 it.each([undefined, { ...orders, state: 'created' }])(
   'asks the current catalog before it drops a final marker: %j',

@@ -1,5 +1,4 @@
 import type { CallContext } from '@commitlog/api';
-import { featuresOf } from '@commitlog/api/peer';
 import type { CatalogLog } from '@commitlog/catalog';
 import { type ReplicatedLog, ReplicatedLogError, type RequestResult } from '@commitlog/replicated-log';
 import { Wakeup } from '@commitlog/runtime';
@@ -43,7 +42,6 @@ function requestsTo(replica: ReplicatedLog | Promise<never>): LogRequests {
       admit: (_to: unknown, _batch: unknown, _kind: unknown, append: () => unknown) => append(),
     },
     scheduler: new AppendScheduler({ logs() {}, wakeup: new Wakeup({ clock }), clock } as never),
-    features: featuresOf(() => 4),
     clock,
     random,
   } as never);

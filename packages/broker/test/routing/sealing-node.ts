@@ -37,7 +37,7 @@ export class SealingNode {
     });
     const components = {
       ...{ store, clock, random: random.fork('sealing'), nodes: () => system.nodes },
-      ...{ defaultEntry: () => defaultEntry, isSealing: () => true },
+      defaultEntry: () => defaultEntry,
       completeSeal: (seal: PendingSeal) => this.sealer.complete(seal),
     };
     this.catalog = new SystemCatalog(components);

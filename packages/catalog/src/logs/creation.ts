@@ -72,13 +72,13 @@ export class Creation {
   async open(wanted: WantedLog, options: CreationOptions): Promise<OpenedLog> {
     const { store, names, defaultEntry } = this.#with;
     const { name, settings, stream } = wanted;
-    requireSettings(settings, this.#with);
+    requireSettings(settings);
     if (stream !== undefined) requireStream(stream, settings);
     if (name === defaultLog) {
       if (defaultEntry !== undefined) return { entry: defaultEntry(), isNew: false };
       throw new CatalogError('default-log', `the name "${name}" is reserved: use another name`);
     }
-    requireName(name, this.#with);
+    requireName(name);
     // The transaction checks that the name is free, so this node's copy is enough at first.
     let seemsFree = options.isLikelyNew === true && !(await findStored(store, name, { isCurrent: false }));
     const attempt = async (): Promise<Plan<OpenedLog>> => {
@@ -181,7 +181,7 @@ export class Creation {
     // A change of a partitioned log may not have reached this partition yet.
     const all = stored.log.partition && (await readPartitioned(store, stored.log.partition.of, { isCurrent: false }));
     if (all !== undefined) requireForkable(all.log);
-    // An earlier release may have stored the source's type without a check.
+    // The source's type may be invalid if it was stored by an earlier release.
     if (stream.contentType !== stored.log.stream?.contentType) requireType(stream.contentType);
     const forking: Part = {
       conditions: [{ key: keys.log(source), modRevision: stored.revision }],

@@ -23,8 +23,6 @@ export interface DeletionComponents {
    * The latest time that it may be now, so that no log is purged early. Default: that of `clock`.
    */
   readonly latestMs?: (() => number) | undefined;
-  /** Whether all nodes know seals. Default: false. */
-  readonly isSealing?: () => boolean;
 }
 
 /** What a change of the catalog expects and does. */
@@ -72,12 +70,8 @@ export function isDeleted(log: CatalogLog): boolean {
   return log.state === 'deleted' || isForksOnly(log);
 }
 
-async function deletionOfOne(
-  stored: StoredEntry,
-  nowMs: number,
-  { store, isSealing }: DeletionComponents,
-): Promise<Deletion> {
-  const seal = isPlaced(stored.log) && isSealing?.() === true ? sealOf(stored) : undefined;
+async function deletionOfOne(stored: StoredEntry, nowMs: number, { store }: DeletionComponents): Promise<Deletion> {
+  const seal = isPlaced(stored.log) ? sealOf(stored) : undefined;
   const sealed = { ...stored, log: { ...stored.log, ...(seal && { sealRevision: seal.revision }) } };
   const { log, conditions, operations } = await marking(store, sealed, nowMs);
   const seals = seal === undefined ? [] : [seal];

@@ -1,4 +1,3 @@
-import { upgradeAdvice } from '@commitlog/api/peer';
 import type { SystemStore } from '@commitlog/cluster';
 import { budgets, type LimitUse, pagesOf } from '@commitlog/cluster/internal';
 import type { KeyValue } from '@commitlog/kv';
@@ -10,8 +9,6 @@ import type { CatalogLog } from '../records/catalog-types.js';
 
 /** Maximum number of logs. Deleted logs count only beyond their own budget. */
 export const logsMax = 50_000;
-/** The limit while a node runs an earlier release. */
-export const earlierLogsMax = 20_000;
 
 export interface LogLimits {
   readonly logsMax: number;
@@ -23,8 +20,6 @@ export interface LogLimits {
 export interface LogCountComponents {
   readonly store: SystemStore;
   readonly clock: Clock;
-  /** Whether all nodes can keep more logs than earlier releases. Default: true. */
-  readonly hasMoreLogs?: () => boolean;
   /** Default: no quotas. @internal */
   readonly quotas?: LogQuotas;
 }
@@ -120,7 +115,7 @@ export class LogCount {
     const { logs, bytes } = this.#excess;
     const advice = (): string => `At the limit, no log can be created${this.#remedy}.`;
     return [
-      { what: 'logs', used: this.#live.logs + logs, max: this.#logsMax, advice },
+      { what: 'logs', used: this.#live.logs + logs, max: this.#limits.logsMax, advice },
       { what: 'bytes in the catalog of logs', used: this.#live.bytes + bytes, max: this.#limits.liveBytesMax, advice },
     ];
   }
@@ -132,10 +127,6 @@ export class LogCount {
     return { logs: excessBytes === 0 ? 0 : Math.ceil((logs * excessBytes) / bytes), bytes: excessBytes };
   }
 
-  get #logsMax(): number {
-    return Math.min(this.#limits.logsMax, this.#with.hasMoreLogs?.() === false ? earlierLogsMax : logsMax);
-  }
-
   /** @param excess the number of deleted logs that count as live ones */
   #admit(names: readonly string[], excess: number): void {
     const nowMs = this.#with.clock.monotonicMs();
@@ -144,7 +135,7 @@ export class LogCount {
       this.#pending.delete(other);
     }
     for (const name of names) this.#pending.delete(name);
-    const max = this.#logsMax;
+    const max = this.#limits.logsMax;
     const room = max - this.#live.logs - excess - this.#pending.size;
     if (room <= 0) throw this.#refusal(`the cluster has ${max} logs`);
     if (room < names.length)
@@ -153,8 +144,7 @@ export class LogCount {
   }
 
   #refusal(problem: string): CatalogError {
-    const higher = this.#with.hasMoreLogs?.() === false ? `. For a higher limit, ${upgradeAdvice}` : '';
-    return new CatalogError('too-many-logs', `${problem}${this.#remedy}${higher}`);
+    return new CatalogError('too-many-logs', `${problem}${this.#remedy}`);
   }
 
   /** Continues a sentence about a limit. */

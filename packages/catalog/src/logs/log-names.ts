@@ -8,7 +8,7 @@ import { type DeletionComponents, deletion } from './deletion.js';
 import { unreserved } from './reserved-names.js';
 
 export interface LogNamesComponents extends DeletionComponents {
-  /** Returns whether a deleted log was sealed in time. Needed with `isSealing`. */
+  /** Returns whether a deleted log was sealed in time. Default: its seal stays pending. */
   readonly completeSeal?: (seal: PendingSeal) => Promise<boolean>;
   /** Whether this node may delete logs for their age. Default: true. */
   readonly isClockTrusted?: (() => boolean) | undefined;

@@ -1,7 +1,7 @@
-import { archiveAfterMsMin, hasHyphenPart, isClassicLogName, isLogName, logNameProblem } from '@commitlog/api';
+import { archiveAfterMsMin, isLogName, logNameProblem } from '@commitlog/api';
 import type { SystemStore } from '@commitlog/cluster';
 import { byteUnits, mediaTypeOf, quantityText, timeUnits } from '@commitlog/runtime';
-import { CatalogError, needsUpgrade } from '../records/catalog-error.js';
+import { CatalogError } from '../records/catalog-error.js';
 import { isForksOnly, keys, ownCopy } from '../records/catalog-records.js';
 import type {
   CatalogLog,
@@ -24,35 +24,21 @@ const reservedPrefix = '__ds/';
 export interface SettingsComponents {
   /** The retention of a new log whose creator gives none. Default: no limits. */
   readonly newLogRetention?: LogSettings['retention'] | undefined;
-  /** Whether all nodes know the names and the settings of Kafka's topics. Default: true. */
-  readonly hasTopics?: () => boolean;
-  /** Whether all nodes accept `-` after a slash in a name. Default: true. */
-  readonly hasHyphenParts?: () => boolean;
-  /** Whether all nodes can turn on compaction for an open replica. Default: true. */
-  readonly hasLaterCompaction?: () => boolean;
-  /** Whether all nodes know archives. Default: true. */
-  readonly hasArchives?: () => boolean;
   /** Rejects unless all running nodes can use the bucket of the archive. Default: no check. */
   readonly requireBucket?: () => Promise<void>;
 }
 
-/** Checks a name that a log is about to get. @throws CatalogError `invalid`, `needs-upgrade` */
-export function requireName(name: string, { hasTopics, hasHyphenParts }: SettingsComponents): void {
+/** Checks a name that a log is about to get. @throws CatalogError `invalid` */
+export function requireName(name: string): void {
   if (!isLogName(name)) throw new CatalogError('invalid', logNameProblem(name), { field: 'name' });
   if (name.startsWith(reservedPrefix)) {
     const message = `HTTP reserves the names that begin with "${reservedPrefix}": use another name than "${name}"`;
     throw new CatalogError('invalid', message, { field: 'name' });
   }
-  if (hasHyphenPart(name) && hasHyphenParts?.() === false) throw needsUpgrade('for a name with "-" after a slash');
-  if (isClassicLogName(name) || hasTopics?.() !== false) return;
-  throw needsUpgrade('for a name with a part that begins with "_" or has more than 128 characters');
 }
 
-/** @throws CatalogError `invalid` for the first setting that is out of range; `needs-upgrade` */
-export function requireSettings(
-  { replicas, retention, compaction, archive, kafka }: Partial<LogSettings>,
-  { hasTopics, hasArchives }: SettingsComponents,
-): void {
+/** @throws CatalogError `invalid` for the first setting that is out of range */
+export function requireSettings({ replicas, retention, compaction, archive, kafka }: Partial<LogSettings>): void {
   if (replicas !== undefined && ![1, 3, 5].includes(replicas)) throw invalid('replicas', '1, 3 or 5', replicas);
   for (const field of ['maxAgeMs', 'maxBytes'] as const) {
     const value = retention?.[field];
@@ -75,20 +61,15 @@ export function requireSettings(
       field: 'archive',
     });
   }
-  if (afterMs !== undefined && hasArchives?.() === false) throw needsUpgrade('for the archive');
   const { length } = JSON.stringify(kafka ?? {});
   if (length > kafkaCharactersMax) throw invalid('kafka', `at most ${kafkaCharactersMax} characters`, length);
-  if ((compaction ?? kafka) !== undefined && hasTopics?.() === false) {
-    throw needsUpgrade('for compaction and the settings of Kafka topics');
-  }
 }
 
-/** The settings of a log after a change. @throws CatalogError `invalid`, `needs-upgrade` */
+/** The settings of a log after a change. @throws CatalogError `invalid` */
 export function changedSettings(
   log: Pick<CatalogLog, 'name' | 'settings' | 'partition'>,
   change: Partial<LogSettings>,
   { enablesCompaction }: ChangeOptions = {},
-  { hasLaterCompaction }: SettingsComponents = {},
 ): LogSettings {
   requireCompatible(log, change);
   const whole = partitionedNameOf(log);
@@ -101,11 +82,9 @@ export function changedSettings(
     const advice = `use \`commitlog log change ${whole ?? log.name} --compact\``;
     if (whole !== undefined) throw notCompactable(log, `it is only one partition: ${advice}`);
     if (!enablesCompaction) {
-      const message = `"${log.name}" is not compacted. To turn that on, ${advice}, or \`compact: { enable: true }\` in a current SDK`;
+      const message = `"${log.name}" is not compacted. To turn that on, ${advice}, or \`compact: { enable: true }\` in the SDK`;
       throw new CatalogError('invalid', message, { field: 'compaction' });
     }
-    // An older node reads this setting only when it opens a replica.
-    if (hasLaterCompaction?.() === false) throw needsUpgrade('to turn on compaction for an existing log');
   }
   return mergedSettings(log.settings, change);
 }

@@ -6,6 +6,7 @@ import {
   partitionHashes,
   partitionName,
 } from '@commitlog/api';
+import type { Features } from '@commitlog/api/peer';
 import { newId } from '@commitlog/cluster/internal';
 import type { Random } from '@commitlog/runtime';
 import type { LogCount } from '../logs/log-count.js';
@@ -20,7 +21,7 @@ import {
 import { newLogSettings } from '../logs/new-log-retention.js';
 import { findPartitions, otherCount, partitionNames } from '../logs/partitions.js';
 import { unreserved } from '../logs/reserved-names.js';
-import { CatalogError, halfRestored, needsUpgrade } from '../records/catalog-error.js';
+import { CatalogError, halfRestored } from '../records/catalog-error.js';
 import type {
   Cancellation,
   CatalogLog,
@@ -45,14 +46,8 @@ import { afterDecision, type Tasks } from './tasks.js';
 export interface PartitionedComponents extends PartitionChangesComponents, SettingsComponents {
   readonly random: Random;
   readonly count: LogCount;
-  /** Whether all nodes know the records of partitioned logs. Default: true. */
-  readonly isPartitioning?: () => boolean;
-  /** Whether all nodes know logs that grow. Default: true. */
-  readonly hasGrowth?: () => boolean;
-  /** Whether all nodes know the placement of keys. Default: true. */
-  readonly hasKeyPlacement?: () => boolean;
-  /** Whether all nodes can delete large partitioned logs on full disks. Default: true. */
-  readonly hasDeletionReserves?: () => boolean;
+  /** What all nodes understand. Default: all features. */
+  readonly features?: Features;
   /** Whether the store accepts only essential writes, because disks are full. Default: false. */
   readonly isFull?: () => boolean;
 }
@@ -71,9 +66,6 @@ type OpenOptions = NonNullable<Parameters<PartitionedCatalog['open']>[2]>;
 /** The result of a call, or a change after which the call looks again. */
 type Progress<Result> = { readonly result: Result } | Part;
 
-/** Maximum number of partitions without a record. One transaction creates all of them. */
-const ordinaryMax = 256;
-
 /** Gives names to partitioned logs. `PartitionedCatalog` describes the methods. */
 export class PartitionedCreation {
   readonly #with: PartitionedCreationComponents;
@@ -83,7 +75,7 @@ export class PartitionedCreation {
   }
 
   async open(name: string, wanted: WantedPartitions, options: OpenOptions): Promise<OpenedPartitions> {
-    requireWanted(name, wanted, this.#with);
+    requireWanted(name, wanted);
     let planned: PartitionedLog | undefined;
     const newLog = (): PartitionedLog => {
       planned = this.#newLog(name, wanted);
@@ -97,7 +89,7 @@ export class PartitionedCreation {
       }
       requireHash(partitioned, wanted);
       if (logs.every((log) => log === undefined)) {
-        // Programs of earlier releases delete one partition after the other, and begin again.
+        // A program has deleted one partition after the other, and begins again.
         options.onCreate?.();
         return recordChange(stored, undefined);
       }
@@ -108,8 +100,7 @@ export class PartitionedCreation {
   }
 
   async adopt(name: string, wanted: WantedPartitions, options: Cancellation): Promise<PartitionedLog> {
-    requireWanted(name, wanted, this.#with);
-    if (this.#with.isPartitioning?.() === false) throw needsUpgrade('to adopt partitions');
+    requireWanted(name, wanted);
     return await this.#pursue(name, options, async (found) => {
       if (found !== undefined) {
         requireHash(found.partitioned, wanted);
@@ -142,7 +133,7 @@ export class PartitionedCreation {
         throw new CatalogError('exists', `the log is not deleted: its name is "${log.name}"`);
       }
       if (log.restore !== undefined && !options.isRestored) throw halfRestored(log);
-      requireWanted(name, { count: log.count }, this.#with);
+      requireWanted(name, { count: log.count });
       const task = { kind: 'undelete', formerName: log.name, isForced: options.isForced === true } as const;
       const naming = await this.#naming(stored, { ...log, name }, task);
       await count.requireRoomAgain(...partitionNames(name, log.count));
@@ -177,8 +168,8 @@ export class PartitionedCreation {
     wanted: WantedPartitions,
     options: OpenOptions & { readonly newLog: () => PartitionedLog },
   ): Promise<Progress<OpenedPartitions>> {
-    const { names, creation, isPartitioning } = this.#with;
-    const { count, hash = 'crc32', settings = {}, contentType } = wanted;
+    const { names } = this.#with;
+    const { count, hash = 'crc32', settings = {} } = wanted;
     const refusesOrdinaryLogs = wanted.refusesOrdinaryLogs || wanted.isExclusive;
     const logs = await findPartitions(names, { name, count });
     if (logs.length > 0) {
@@ -188,21 +179,6 @@ export class PartitionedCreation {
       throw new CatalogError('exists', message);
     }
     options.onCreate?.();
-    const isUpgraded = isPartitioning?.() !== false;
-    if (refusesOrdinaryLogs && !isUpgraded) throw needsUpgrade('to create a partitioned log');
-    const isOfEarlierRelease = hash === 'crc32' && count <= ordinaryMax && contentType === undefined;
-    if (isOfEarlierRelease && !isUpgraded) {
-      await this.#requireNoPlainLog(name);
-      const { transaction } = await creation.plan(
-        partitionNames(name, count).map((each) => ({ name: each, settings })),
-        options,
-      );
-      return { conditions: transaction.if!, operations: transaction.do! };
-    }
-    if (!isUpgraded)
-      throw needsUpgrade(
-        `for partitions with a content type, another hash than crc32, or more than ${ordinaryMax} of them`,
-      );
     if (startsArchiving(settings)) await this.#with.requireBucket?.();
     const naming = await this.#naming(undefined, options.newLog(), {
       kind: 'create',
@@ -244,10 +220,10 @@ export class PartitionedCreation {
   }
 }
 
-export function requireWanted(name: string, wanted: WantedPartitions, components: SettingsComponents): void {
+export function requireWanted(name: string, wanted: WantedPartitions): void {
   const { count, hash, settings = {}, contentType } = wanted;
-  requireSettings(settings, components);
-  requireName(partitionNames(name, count).at(-1)!, components);
+  requireSettings(settings);
+  requireName(partitionNames(name, count).at(-1)!);
   if (contentType !== undefined) requireType(contentType);
   if (hash === undefined || isPartitionHash(hash)) return;
   const message = `hash: expected ${partitionHashes.join(' or ')}, got ${JSON.stringify(hash.slice(0, 64))}`;

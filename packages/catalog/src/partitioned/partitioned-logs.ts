@@ -145,8 +145,8 @@ export class PartitionedLogs implements PartitionedCatalog {
   }
 
   async change(id: string, settings: Partial<LogSettings>, options: ChangeOptions = {}): Promise<PartitionedLog> {
-    requireSettings(settings, this.#with);
-    if (options.keyPlacement && this.#with.hasKeyPlacement?.() === false)
+    requireSettings(settings);
+    if (options.keyPlacement && this.#with.features?.has('keyPlacement') === false)
       throw needsUpgrade('to choose the placement of keys');
     return await this.#run(id, options, async (stored) => {
       const log = requireLive(stored);
@@ -155,12 +155,8 @@ export class PartitionedLogs implements PartitionedCatalog {
         if (hasSettings(log.settings, settings) && keyPlacement === undefined) return { log };
         throw conflict(log.name, options);
       }
-      // Older nodes cannot read a task that names the archive, and no log has one to turn off yet.
-      const knowsArchives = log.settings.archive !== undefined || this.#with.hasArchives?.() !== false;
-      const changed = (Object.keys(settings) as (keyof LogSettings)[]).filter(
-        (field) => knowsArchives || field !== 'archive',
-      );
-      const after = changedSettings(log, settings, options, this.#with);
+      const changed = Object.keys(settings) as (keyof LogSettings)[];
+      const after = changedSettings(log, settings, options);
       if (startsArchiving(settings, log.settings)) await this.#with.requireBucket?.();
       return {
         log: { ...log, settings: after, ...(keyPlacement && { keyPlacement }) },
@@ -178,13 +174,12 @@ export class PartitionedLogs implements PartitionedCatalog {
   }
 
   async grow(id: string, wanted: WantedGrowth, options: Cancellation = {}): Promise<PartitionedLog> {
-    if (this.#with.hasGrowth?.() === false) throw needsUpgrade('to add partitions');
     return await this.#run(id, options, async (stored) => {
       const log = requireLive(stored);
       const added = partitionNames(log.name, wanted.count).slice(log.count);
       if (wanted.count === log.count) return { log };
       requireGrowable(log, wanted);
-      requireName(added.at(-1)!, this.#with);
+      requireName(added.at(-1)!);
       await this.#with.count.requireRoomFor(added, wanted);
       return wanted.isDryRun ? { log } : { log, task: { kind: 'grow', count: wanted.count } };
     });

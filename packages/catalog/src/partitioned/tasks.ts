@@ -22,7 +22,6 @@ interface TasksComponents {
   readonly store: SystemStore;
   readonly clock: Clock;
   readonly changes: PartitionChanges;
-  readonly hasDeletionReserves?: () => boolean;
 }
 
 /** Partitions per step. Even the smallest reserve of a full disk can delete and purge this many. */
@@ -77,8 +76,8 @@ export class Tasks {
 
   /** Does the remaining steps of a log's task, if it has one. @returns the current record */
   async finish(id: string, options: FinishOptions = {}): Promise<StoredPartitioned | undefined> {
-    const { store, hasDeletionReserves } = this.#with;
-    const isForDeletion = options.isForDeletion && hasDeletionReserves?.() !== false;
+    const { store } = this.#with;
+    const { isForDeletion } = options;
     for (;;) {
       const stored = await readPartitioned(store, id, { isCurrent: true });
       if (stored?.task === undefined || (isForDeletion && addsPartitions(stored.task))) return stored;

@@ -2,7 +2,7 @@ import { isLogName } from '@commitlog/api';
 import type { SystemStore } from '@commitlog/cluster';
 import type { KeyValue } from '@commitlog/kv';
 import { untilAborted } from '@commitlog/runtime';
-import { CatalogError, needsUpgrade } from '../records/catalog-error.js';
+import { CatalogError } from '../records/catalog-error.js';
 import { ownCopy, textOf } from '../records/catalog-records.js';
 import type { Cancellation } from '../records/catalog-types.js';
 import { type Plan, transact } from '../records/transact.js';
@@ -22,8 +22,6 @@ export interface Quota {
 
 export interface QuotaRulesComponents {
   readonly store: SystemStore;
-  /** Whether all nodes enforce quotas. Default: true. */
-  readonly hasQuotas?: () => boolean;
 }
 
 /** A call that sets or deletes a quota. */
@@ -85,11 +83,10 @@ export class QuotaRules {
     return decode(await this.#with.store.get(key, options));
   }
 
-  /** Adds a quota, or changes its limit. @throws CatalogError `invalid`, `needs-upgrade` */
+  /** Adds a quota, or changes its limit. @throws CatalogError `invalid` */
   async set({ kind, name, limit }: Quota, options: Cancellation = {}): Promise<void> {
     requireTarget(kind, name);
     requireLimit(kind, limit);
-    if (this.#with.hasQuotas?.() === false) throw needsUpgrade('to set a quota');
     await this.#change({ kind, name }, limit, options);
   }
 

@@ -14,8 +14,6 @@ export interface ReplicasServiceComponents extends Omit<LogRecoveryComponents, '
   readonly replicas: InspectionComponents['replicas'];
   readonly catalog: Catalog;
   readonly forwarding: Pick<Forwarding, 'open'>;
-  /** Throws unless all nodes know these services. */
-  readonly requireUpgraded: () => void;
   /** Converts the errors of the catalog to those that clients get. */
   readonly withCatalog: <T>(work: () => Promise<T>, log?: string) => Promise<T>;
 }
@@ -32,7 +30,7 @@ export function recoveryServices(components: ReplicasServiceComponents): {
   readonly inspector: Inspector;
   readonly replicasService: ReplicasService;
 } {
-  const { self, forwarding, withCatalog, requireUpgraded } = components;
+  const { self, forwarding, withCatalog } = components;
   const inspection = new Inspection(components);
   const inspector: Inspector = {
     getChecksums: (request) => withCatalog(() => inspection.getChecksums(request)),
@@ -40,7 +38,6 @@ export function recoveryServices(components: ReplicasServiceComponents): {
     checkArchive: (request, call) => withCatalog(() => inspection.checkArchive(request, call)),
   };
   const forCall = (context: CallContext): ReplicasServiceComponents & LogRecoveryComponents => {
-    requireUpgraded();
     // Each request to another node listens.
     setMaxListeners(0, context.signal);
     const inspectorOf = (node: string): Inspector =>

@@ -1,4 +1,3 @@
-import type { Features } from '@commitlog/api/peer';
 import { type Housekeeper, type LogStorage, MoveWriter, type ReplicatedLog } from '@commitlog/replicated-log';
 import { type Clock, type Logger, type NewFiles, sleep } from '@commitlog/runtime';
 import type { NodeState, Nodes } from '../placement/placement.js';
@@ -13,8 +12,6 @@ export interface ArrivalComponents {
   readonly logger: Logger;
   /** @internal */
   readonly rules: MoveRules;
-  /** Default: other nodes may run any release. */
-  readonly features?: Features | undefined;
   readonly register: Pick<ReplicaRegister, 'setCaughtUp'>;
   /** The nodes of the cluster. */
   readonly nodes: () => Nodes;
@@ -35,10 +32,7 @@ interface Founder {
 /** Ends a copy that the catalog no longer asks for. */
 export const outdatedCopy: Error = new Error('the log has moved, or has other founders');
 
-/**
- * The carrier's leader waits for all founders as long as its own copy took, plus this time.
- * Founders of earlier releases give up after 10 s.
- */
+/** The carrier's leader waits for all founders as long as its own copy took, plus this time. */
 const patienceMsMin = 5000;
 /** If the log is not frozen after this many such waits, a founder deletes its copy and retries. */
 const patiencesMax = 12;
@@ -223,9 +217,7 @@ export class Arrival {
 
   /** @param isLate whether the time to wait for all founders is over */
   #areFoundersReady(own: CatalogReplica, isLate: boolean): boolean {
-    const { entry, nodes, features } = this.#with;
-    // Founders of earlier releases never report.
-    if (isLate && features?.has('moveReports') !== true) return true;
+    const { entry, nodes } = this.#with;
     const { log, replicas } = entry();
     const states = nodes();
     const others = replicas.filter(

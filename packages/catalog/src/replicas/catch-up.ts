@@ -6,8 +6,6 @@ import type { AwaitedGroup, AwaitedGroups } from './awaited-groups.js';
 
 export interface CatchUpComponents {
   readonly log: Pick<ReplicatedLog, 'confirm' | 'member' | 'metadata'>;
-  /** Whether the cluster's protocol number has a catalog. Without it, there are no other logs. */
-  readonly hasCatalog: () => boolean;
   /** The group `system`, once this node has opened it. */
   readonly system: () => Group | undefined;
   /** Waits until this node's copy of the catalog is current. */
@@ -100,11 +98,10 @@ export class CatchUp {
   }
 
   async #findAll(signal: AbortSignal): Promise<readonly AwaitedGroup[]> {
-    const { log, hasCatalog, system, confirmCatalog, awaited, mark } = this.#with;
+    const { log, system, confirmCatalog, awaited, mark } = this.#with;
     await untilAborted(log.confirm(), signal);
     const isComplete = await mark.isSet();
     if (this.#awaitsVote(log, isComplete)) return [{ log: { ...catalog, name: 'default' }, reason: 'copying' }];
-    if (!hasCatalog()) return [];
     const store = system();
     // Without the catalog, a new disk cannot know what it lacks.
     if (!store?.member.leader) return [{ log: catalog, reason: isComplete ? 'stopped' : 'copying' }];

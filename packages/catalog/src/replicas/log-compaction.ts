@@ -1,4 +1,3 @@
-import type { Features } from '@commitlog/api/peer';
 import type { SystemStore } from '@commitlog/cluster';
 import type { ReplicatedLogComponents } from '@commitlog/replicated-log';
 import type { Logger } from '@commitlog/runtime';
@@ -8,7 +7,6 @@ import { compactionOf, hasCompaction } from './replica-settings.js';
 
 /** What the compacted logs of a node share. */
 interface NodeCompaction {
-  readonly features: Features;
   readonly onRun: (outcome: 'done' | 'failed') => void;
 }
 
@@ -29,12 +27,10 @@ export function logCompaction(
   { nodeCompaction, store, logger }: LogCompactionComponents,
 ): Pick<ReplicatedLogComponents, 'compaction'> {
   if (nodeCompaction === undefined) return {};
-  const { features, onRun } = nodeCompaction;
+  const { onRun } = nodeCompaction;
   return {
     compaction: {
-      // An older node could not read the entries of a run.
-      policy: () => (features.has('compaction') ? compactionOf(described()) : undefined),
-      hasSteps: () => features.has('compactionSteps'),
+      policy: () => compactionOf(described()),
       // This node's copy may have ages that were raised long ago.
       isCurrent: async (policy) => {
         const current = await readCurrentLog(store, described().id);

@@ -135,7 +135,7 @@ export class NodeLogs {
   readonly #closed = new AbortController();
 
   constructor(init: NodeLogsInit, components: NodeLogsComponents) {
-    const { system, features, sendSeal, clock, catalogClock = clock, random, logger } = components;
+    const { system, sendSeal, clock, catalogClock = clock, random, logger } = components;
     // Applications create many logs at once.
     const store = new JoinedStore(system.store, { clock });
     const mark = new CompleteMark(init.dir.slice(0, init.dir.lastIndexOf('/')), components);
@@ -151,12 +151,9 @@ export class NodeLogs {
       ...{ self: init.node, store, delivery: this.seals, sendSeal, isLeader, clock, logger },
       nodes: () => this.#nodes().keys(),
     });
-    this.quotas = new QuotaRules({ store, hasQuotas: () => features.has('quotas') });
+    this.quotas = new QuotaRules({ store });
     this.#logQuotas = new LogQuotas({}, { store, rules: this.quotas, clock, random });
-    this.#count = new LogCount(
-      {},
-      { store, clock: catalogClock, quotas: this.#logQuotas, hasMoreLogs: () => features.has('moreLogs') },
-    );
+    this.#count = new LogCount({}, { store, clock: catalogClock, quotas: this.#logQuotas });
     this.#catalog = this.#newCatalog();
     this.catalog = this.#catalog;
     this.#sweeper = new TaskSweeper({ partitioned: this.#catalog.partitioned, isLeader, clock, logger });
@@ -343,23 +340,13 @@ export class NodeLogs {
       newLogRetention,
       defaultEntry: () => entryOfDefault(log, defaultRetention),
       completeSeal: (seal) => this.sealer.complete(seal),
-      isSharing: () => smallBytesMax > 0 && features.has('sharedGroups'),
-      isPartitioning: () => features.has('partitionedLogs'),
-      hasHyphenParts: () => features.has('hyphenParts'),
-      hasGrowth: () => features.has('growth'),
-      hasKeyPlacement: () => features.has('keyPlacement'),
-      // Any backup may contain blanks.
-      hasRestores: () => features.has('logRestore') && features.has('transactions'),
-      hasRestoredLetters: () => features.has('restoredLetters'),
-      hasDeletionReserves: () => features.has('deletionReserves'),
+      isSharing: () => smallBytesMax > 0,
+      features,
       isFull() {
         const member = system.opened?.member;
         if (!member?.leader) return false;
         return member.status.isStorageRefusing || isFull(nodeOf(member.leader));
       },
-      hasTopics: () => features.has('kafka'),
-      hasLaterCompaction: () => features.has('laterCompaction'),
-      hasArchives: () => features.has('archive'),
       requireBucket: async () => {
         const members = [...this.#nodes()].flatMap(([node, state]) => (state === 'removed' ? [] : node));
         await this.archive?.access.require(members.filter((node) => liveness.isAlive(node)));
@@ -368,7 +355,7 @@ export class NodeLogs {
   }
 
   #newPlacer(): Placer {
-    const { log, system, features, logger } = this.#with;
+    const { log, system, logger } = this.#with;
     return new Placer(
       { everyMs: placeEveryMs, keepDeletedMs: dayMs, balanceAfterMs },
       {
@@ -378,28 +365,25 @@ export class NodeLogs {
         isFull: () => system.opened?.member.status.isStorageRefusing === true,
         goneAmong: (absent) => this.#states.goneAmong(absent),
         isLeader: () => system.isLeader,
-        isUpgraded: () => features.has('joiningReplicas'),
       },
     );
   }
 
   /** The catalog and the placer both place and delete logs, and must agree on nodes and time. */
   #commonComponents() {
-    const { features, clock, catalogClock = clock, latestMs, isClockTrusted, random } = this.#with;
+    const { clock, catalogClock = clock, latestMs, isClockTrusted, random } = this.#with;
     return {
       ...{ store: this.#store, clock: catalogClock, latestMs, isClockTrusted, random },
       nodes: () => this.#nodes(),
-      isSealing: () => features.has('seals'),
     };
   }
 
   #newReplicas(mark: CompleteMark): Replicas {
-    const { log, host, features, files, journal, quarantine, accepted, archive } = this.#with;
+    const { log, host, files, journal, quarantine, accepted, archive } = this.#with;
     const { housekeeper, diskBudget, nodeCompaction, isFull, isClockTrusted } = this.#with;
     const { outcomeOfOverdue, rewindCursors, onLeader, onProblem, metrics, clock, random, logger } = this.#with;
     return new Replicas(this.#init, {
       host,
-      features,
       files,
       journal,
       quarantine,
@@ -423,7 +407,6 @@ export class NodeLogs {
       changes: this.changes,
       nodes: () => this.#nodes(),
       defaultLog: { id: defaultId, log },
-      canExpireProducers: () => features.has('producerExpiry'),
       beforeLoss: () => mark.clear(),
       onLog: (changed) => {
         this.#generationEnds.note(changed);
@@ -434,7 +417,7 @@ export class NodeLogs {
 
   #newCatchUp(mark: CompleteMark): CatchUp {
     const { node: self, dir } = this.#init;
-    const { log, system, features, files, clock, logger } = this.#with;
+    const { log, system, files, clock, logger } = this.#with;
     return new CatchUp({
       ...{ log, mark, clock, logger },
       awaited: new AwaitedGroups(self, {
@@ -444,7 +427,6 @@ export class NodeLogs {
         directories: () => files.list(dir),
       }),
       confirmCatalog: (signal) => this.#confirmCatalog(signal),
-      hasCatalog: () => features.has('system'),
       system: () => system.opened,
       isGone: (node) => this.#nodes().get(node) === 'gone',
     });

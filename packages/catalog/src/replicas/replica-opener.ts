@@ -51,7 +51,7 @@ export interface HostedLogInit {
 export type SmallLogLimits = Pick<HostedLogInit, 'moveLimits' | 'carrierCapacity'>;
 
 export interface ReplicaOpenerComponents
-  extends Pick<ArrivalComponents, 'carrierOf' | 'currentEntry' | 'housekeeper' | 'features'>,
+  extends Pick<ArrivalComponents, 'carrierOf' | 'currentEntry' | 'housekeeper'>,
     Pick<ContinuationComponents, 'store' | 'rewindCursors' | 'logger'>,
     Pick<LogCompactionComponents, 'nodeCompaction'> {
   /** What all replicated logs of this node share. */

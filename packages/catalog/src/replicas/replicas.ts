@@ -38,7 +38,6 @@ export interface ReplicasComponents
       | 'housekeeper'
       | 'diskBudget'
       | 'isClockTrusted'
-      | 'canExpireProducers'
       | 'outcomeOfOverdue'
     >,
     Required<Pick<ReplicatedLogComponents, 'onProblem'>> {
@@ -113,7 +112,6 @@ export class Replicas {
       // In the directory of `default`, which every node has on the disk of its replicas.
       reserve: new Reserve(`${init.dir}/${components.defaultLog.id}`, files, sharedReserve),
       journal: components.journal,
-      canExpireProducers: components.canExpireProducers,
       outcomeOfOverdue: components.outcomeOfOverdue,
       moves: {
         hasMoved: async (id) => (await this.#read(id, true))?.log.carrier === undefined,

@@ -18,7 +18,7 @@ import { unreserved } from '../logs/reserved-names.js';
 import { requireWanted } from '../partitioned/partitioned-creation.js';
 import { founding } from '../placement/founding.js';
 import type { Zones } from '../placement/placement.js';
-import { CatalogError, needsUpgrade, purgeCommand } from '../records/catalog-error.js';
+import { CatalogError, purgeCommand } from '../records/catalog-error.js';
 import {
   isExpired,
   keys,
@@ -51,8 +51,6 @@ interface RestoresComponents extends ActivationComponents, SettingsComponents {
   readonly catalog: Pick<Catalog, 'partitioned' | 'undelete'>;
   readonly count: LogCount;
   readonly names: LogNames;
-  readonly hasRestores?: () => boolean;
-  readonly hasRestoredLetters?: () => boolean;
   readonly isFull?: () => boolean;
 }
 
@@ -77,8 +75,7 @@ export class Restores implements RestoreCatalog {
   }
 
   async begin(wanted: WantedRestore, options: Cancellation = {}): Promise<Begun> {
-    const { store, hasRestores, requireBucket } = this.#with;
-    if (hasRestores?.() === false) throw needsUpgrade('to restore a log into a running cluster');
+    const { store, requireBucket } = this.#with;
     requireValid(wanted, this.#with);
     if (withLetters(wanted.logs).some(({ settings }) => startsArchiving(settings))) await requireBucket?.();
     for (;;) {
@@ -163,8 +160,7 @@ export class Restores implements RestoreCatalog {
 
   /** As `#nextStep`, for the dead letters of logs that all exist. */
   async #letterStep(wanted: WantedRestore, begun: Begun): Promise<Plan<Begun | undefined>> {
-    const { store, count, hasRestoredLetters } = this.#with;
-    if (hasRestoredLetters?.() === false) return { result: begun };
+    const { store, count } = this.#with;
     const zones = await this.#with.zones?.();
     const deadLetters: CatalogLog[] = [];
     const parts: Part[] = [];
@@ -289,12 +285,12 @@ function markOf({ source, pointMs }: WantedRestore): UnfinishedRestore {
   return { source, ...(pointMs !== undefined && { pointMs }) };
 }
 
-function requireValid(wanted: WantedRestore, components: RestoresComponents): void {
+function requireValid(wanted: WantedRestore, components: Pick<RestoresComponents, 'clock'>): void {
   const { name, source, partitioned, logs } = wanted;
-  requireName(name, components);
+  requireName(name);
   if (!sourcePattern.test(source)) throw invalid('source', '1 to 64 letters, digits, "-" or "_"');
   if (partitioned !== undefined) {
-    requireWanted(name, partitioned, components);
+    requireWanted(name, partitioned);
     const counts = [...(partitioned.earlierCounts ?? []), partitioned.count];
     if (counts.some((count, at) => count <= (counts[at - 1] ?? 0))) throw invalid('growth', 'rising counts');
   }
@@ -310,7 +306,7 @@ function requireValid(wanted: WantedRestore, components: RestoresComponents): vo
     throw invalid('dead_letters', 'logs that are not compacted');
   }
   for (const log of withLetters(logs)) {
-    requireSettings(log.settings, components);
+    requireSettings(log.settings);
     if (log.stream !== undefined) requireStream(log.stream, log.settings);
     if (log.firstOffset > log.endOffset) throw invalid('first_offset', 'at most end_offset');
     if (log.endOffset > offsetMax) throw invalid('end_offset', `at most ${offsetMax}`);

@@ -28,26 +28,10 @@ it('keeps the setting when it is turned off, unless it was never on', () =>
     expect((await catalog.change('orders', off)).settings.archive).toEqual({});
   }));
 
-it('refuses a short age, the log default, and a cluster with older nodes', () =>
-  inCatalog(async (catalog, system) => {
+it('refuses a short age, and the log default', () =>
+  inCatalog(async (catalog) => {
     await expect(catalog.create('orders', { archive: { afterMs: 999 } })).rejects.toThrow('from 1000 up');
     await expect(catalog.change('default', on)).rejects.toThrow('cannot have an archive');
-    system.hasArchives = false;
-    await expect(catalog.create('orders', on)).rejects.toMatchObject({ code: 'needs-upgrade' });
-  }));
-
-it('accepts an archive that is off during an upgrade, and stores nothing about it', () =>
-  inCatalog(async (catalog, system) => {
-    system.hasArchives = false;
-    const transact = vi.spyOn(system.member, 'transact');
-    await catalog.create('orders', off);
-    await catalog.change('orders', off);
-    const { partitioned } = await catalog.partitioned.open('visits', { count: 17, settings: off });
-    await catalog.partitioned.change(partitioned!.id, { ...off, replicas: 1 });
-    const operations = transact.mock.calls.flatMap(([transaction]) => transaction.do ?? []);
-    const stored = operations.map((each) => (each.kind === 'put' ? Buffer.from(each.value).toString() : '')).join();
-    expect(stored).toContain('"changed":["replicas"]');
-    expect(stored).not.toContain('archive');
   }));
 
 it('excludes compaction in either order, also after the archive is turned off', () =>

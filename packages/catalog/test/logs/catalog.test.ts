@@ -1,6 +1,6 @@
 import { nodeOf } from '@commitlog/raft';
 import { expect, test } from 'vitest';
-import { earlierLogsMax } from '../../src/logs/log-count.js';
+import { logsMax } from '../../src/logs/log-count.js';
 import type { CatalogEntry } from '../../src/records/catalog-types.js';
 import { TestSystem } from './test-system.js';
 
@@ -21,12 +21,12 @@ test('creates a log once, and refuses other settings for it', async () => {
   await expect(system.result(catalog.create('a b', {}))).rejects.toMatchObject({ code: 'invalid', field: 'name' });
 });
 
-test.each([false, true])('refuses another number of partitions (with a record: %s)', async (isPartitioning) => {
+test.each([false, true])('refuses another number of partitions (with a record: %s)', async (hasRecord) => {
   const system = await TestSystem.open('partitions');
-  system.isPartitioning = isPartitioning;
   const { catalog } = system;
   const open = (count: number, onCreate = () => {}) =>
     system.result(catalog.partitioned.open('orders', { count, settings: { replicas: 1 } }, { onCreate }));
+  if (!hasRecord) for (const at of [0, 1, 2]) await system.result(catalog.create(`orders/${at}`, { replicas: 1 }));
   const outcomes = await Promise.all([3, 4].map((count) => open(count).catch((error: { code: string }) => error.code)));
   const count = outcomes[0] === 'exists' ? 4 : 3;
   expect(outcomes).toContain('exists');
@@ -214,32 +214,24 @@ test('watches all logs and their changes, also after its history was lost', asyn
   await expect(next()).rejects.toThrow('enough');
 });
 
-test('limits the number of logs, and allows more once all nodes are upgraded', async () => {
+test('limits the number of logs', async () => {
   const system = await TestSystem.open('limit');
-  system.allowsMoreLogs = false;
   const { store } = system;
   const value = Buffer.from('{}');
-  for (let first = 0; first < earlierLogsMax; first += 1000) {
+  for (let first = 0; first < logsMax; first += 1000) {
     const logs = Array.from({ length: 1000 }, (_, at) => ({ kind: 'put', key: `logs/${first + at}`, value }) as const);
     await system.result(store.transact({ do: logs }));
   }
   await expect(system.result(system.catalog.create('one-more', {}))).rejects.toMatchObject({
     code: 'too-many-logs',
-    message: expect.stringContaining('cluster finalize'),
   });
-  system.allowsMoreLogs = true;
-  await system.result(system.catalog.create('one-more', {}));
 });
 
 test('counts a log once when several calls create it at the same time', async () => {
   const system = await TestSystem.open('counted once');
-  system.allowsMoreLogs = false;
   const { store, catalog } = system;
   const value = Buffer.from('{}');
-  const others = Array.from(
-    { length: earlierLogsMax - 3 },
-    (_, at) => ({ kind: 'put', key: `logs/${at}`, value }) as const,
-  );
+  const others = Array.from({ length: logsMax - 3 }, (_, at) => ({ kind: 'put', key: `logs/${at}`, value }) as const);
   for (let at = 0; at < others.length; at += 1000) {
     await system.result(store.transact({ do: others.slice(at, at + 1000) }));
   }

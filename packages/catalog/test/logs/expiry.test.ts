@@ -7,7 +7,7 @@ import { defaultEntry } from './test-system.js';
 
 it('a former leader does not delete a log whose use only its successor knows', async () => {
   const disks = { n1: diskA, n2: diskB, n3: diskC };
-  const nodes = new SystemNodes(disks, 3);
+  const nodes = new SystemNodes(disks);
   const { clock, network, running } = nodes;
   for (const [node, disk] of Object.entries(disks)) await nodes.start(node, disk);
   await nodes.until(() => nodes.voters.length === 3);

@@ -1,11 +1,13 @@
 import { budgets } from '@commitlog/cluster/internal';
 import { expect, test, vi } from 'vitest';
 import { SystemCatalog } from '../../src/catalog.js';
-import { earlierLogsMax, LogCount, type LogLimits } from '../../src/logs/log-count.js';
+import { LogCount, type LogLimits } from '../../src/logs/log-count.js';
 import { Purges } from '../../src/logs/purges.js';
 import { encodeLog, keys } from '../../src/records/catalog-records.js';
 import { defaultEntry, TestSystem } from './test-system.js';
 
+/** Number of logs of the largest kind that the budget must hold. */
+const largestLogsMin = 20_000;
 const refused = { code: 'too-many-logs' };
 
 function limited(system: TestSystem, limits: Partial<LogLimits>): SystemCatalog {
@@ -13,6 +15,7 @@ function limited(system: TestSystem, limits: Partial<LogLimits>): SystemCatalog 
   return new SystemCatalog({
     ...{ store, clock, random, count: new LogCount(limits, { store, clock }) },
     ...{ defaultEntry: () => defaultEntry, nodes: () => system.nodes, isSharing: () => true },
+    completeSeal: system.completeSeal,
   });
 }
 
@@ -73,7 +76,7 @@ test('does not exceed the limit by undeleting', async () => {
 test('has budgets for the largest logs and cursors, and refuses logs beyond them', async () => {
   const system = await TestSystem.open('largest');
   system.nodes = new Map('abcde'.split('').map((letter) => [letter.repeat(63), 'up']));
-  const catalog = limited(system, { liveBytesMax: (budgets.logs / earlierLogsMax) * 20 });
+  const catalog = limited(system, { liveBytesMax: (budgets.logs / largestLogsMin) * 20 });
   let created = 0;
   const fill = async (): Promise<void> => {
     for (; created < 100; created += 1) {

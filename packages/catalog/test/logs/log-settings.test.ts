@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
 import type { SystemCatalog } from '../../src/catalog.js';
-import { changedSettings } from '../../src/logs/log-settings.js';
 import { TestSystem } from './test-system.js';
 
 async function inCatalog(test: (catalog: SystemCatalog, system: TestSystem) => Promise<void>): Promise<void> {
@@ -9,25 +8,9 @@ async function inCatalog(test: (catalog: SystemCatalog, system: TestSystem) => P
 }
 
 const topic = { compaction: { minAgeMs: 5 }, kafka: { 'segment.ms': '1000' } };
-const needsUpgrade = { code: 'needs-upgrade' };
 
-it.each([
-  ['_schemas', 'hasTopics'],
-  ['shops/_eu', 'hasTopics'],
-  ['x'.repeat(129), 'hasTopics'],
-  ['chat/-a', 'hasHyphenParts'],
-] as const)('gives a name that older nodes refuse only after the upgrade (%#)', (name, feature) =>
-  inCatalog(async (catalog, system) => {
-    const plain = await catalog.create('plain', {}).then(() => catalog.delete('plain'));
-    const { partitioned } = await catalog.partitioned.open('orders', { count: 1 });
-    await catalog.partitioned.delete(partitioned!.id);
-    system[feature] = false;
-    await expect(catalog.create(name, {})).rejects.toMatchObject(needsUpgrade);
-    await expect(catalog.openStream(name, { contentType: 'text/plain' })).rejects.toMatchObject(needsUpgrade);
-    await expect(catalog.undelete(plain.id, name)).rejects.toMatchObject(needsUpgrade);
-    await expect(catalog.partitioned.open(name, { count: 1 })).rejects.toMatchObject(needsUpgrade);
-    await expect(catalog.partitioned.undelete(partitioned!.id, name)).rejects.toMatchObject(needsUpgrade);
-    system[feature] = true;
+it.each(['_schemas', 'shops/_eu', 'x'.repeat(129), 'chat/-a'])('accepts an unusual name (%#)', (name) =>
+  inCatalog(async (catalog) => {
     await catalog.create(name, {});
     expect((await catalog.find(name))?.log.name).toBe(name);
   }),
@@ -39,23 +22,11 @@ it('refuses the names that HTTP reserves', () =>
     await expect(catalog.partitioned.open('__ds', { count: 1 })).rejects.toThrow('HTTP reserves');
   }));
 
-it('gives dead letters a name that older nodes know, if their source has one', () =>
+it('gives dead letters a name of at most 128 characters, if their source has one', () =>
   inCatalog(async (catalog) => {
     const { id } = await catalog.create('o'.repeat(128), {});
     expect((await catalog.openDeadLetters(id)).name).toHaveLength(128);
   }));
-
-it.each([{ compaction: {} }, { kafka: {} }])('stores %j only after the upgrade', (settings) =>
-  inCatalog(async (catalog, system) => {
-    system.hasTopics = false;
-    await catalog.create('plain', {});
-    const { partitioned } = await catalog.partitioned.open('orders', { count: 1 });
-    await expect(catalog.create('new', settings)).rejects.toMatchObject(needsUpgrade);
-    await expect(catalog.change('plain', settings)).rejects.toMatchObject(needsUpgrade);
-    await expect(catalog.partitioned.open('new', { count: 1, settings })).rejects.toMatchObject(needsUpgrade);
-    await expect(catalog.partitioned.change(partitioned!.id, settings)).rejects.toMatchObject(needsUpgrade);
-  }),
-);
 
 it('keeps the settings of a topic through changes, an undeletion and a replaced partition', () =>
   inCatalog(async (catalog) => {
@@ -114,7 +85,6 @@ it('turns on compaction for all partitions, unless it would harm other users of 
     await catalog.partitioned.change(partitioned!.id, ...change);
     const changed = (await catalog.partitioned.resolve('orders'))!.logs;
     expect(changed.filter((log) => log?.settings.compaction)).toHaveLength(20);
-    expect(() => changedSettings(plain, ...change, { hasLaterCompaction: () => false })).toThrow('cluster finalize');
   }));
 
 it('refuses a time to live and a fork for a compacted log', () =>

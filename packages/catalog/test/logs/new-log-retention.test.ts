@@ -39,9 +39,8 @@ it.each<[Partial<LogSettings>, Retention]>([
   expect(await partitionsOf('orders')).toEqual([expected, expected]);
 });
 
-it('gives the default to streams, and to partitions that are ordinary logs', async () => {
+it('gives the default to streams, and to partitions', async () => {
   const { entry } = await system.result(catalog.openStream('chat', { contentType }));
-  system.isPartitioning = false;
   const { logs } = await system.result(catalog.partitioned.open('orders', { count: 2 }));
   expect([entry.log, ...logs].map(({ settings }) => settings.retention)).toEqual([byDefault, byDefault, byDefault]);
 });

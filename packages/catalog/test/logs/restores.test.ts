@@ -115,8 +115,6 @@ it('stores nothing in a dry run, for bad input, on full disks, or before an upgr
     }
     system.isFull = true;
     await expect(catalog.restores.begin(plain)).rejects.toThrow('disks are full');
-    system.hasRestores = false;
-    await expect(catalog.restores.begin(plain)).rejects.toMatchObject({ code: 'needs-upgrade' });
     expect(await catalog.revision()).toBe(before);
   }));
 
@@ -164,7 +162,9 @@ it.each(both)('notices when another caller finishes %s between two reads', async
 });
 
 it.each(both)('needs force for %s whose former log is not sealed, also in the dry run', (_, wanted) =>
-  inCatalog(async ({ restores }, { store }) => {
+  inCatalog(async ({ restores }, system) => {
+    const { store } = system;
+    system.completeSeal = async () => false;
     const key = sealKey(wanted.partitioned ? 'orders/19' : 'orders');
     await store.transact({ do: [putSeal({ key, log: 'former', revision: 1 })] });
     await expect(restores.begin({ ...wanted, isDryRun: true })).rejects.toMatchObject({ code: 'unsealed' });
@@ -231,10 +231,4 @@ it('purges hidden dead letters with their log', () =>
     const { id, deadLetters } = await catalog.restores.begin(withLetters(plain));
     await catalog.purge({ id, name: 'orders' });
     expect((await catalog.findById(deadLetters![0]!.id))?.log.state).toBe('purged');
-  }));
-
-it('leaves out dead letters until all nodes can restore them', () =>
-  inCatalog(async (catalog, system) => {
-    system.hasRestoredLetters = false;
-    expect((await catalog.restores.begin(withLetters(plain))).deadLetters).toBeUndefined();
   }));

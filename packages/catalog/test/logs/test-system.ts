@@ -4,6 +4,7 @@ import type { KvStoreSettings } from '@commitlog/kv';
 import { SystemCatalog } from '../../src/catalog.js';
 import type { Nodes, Zones } from '../../src/placement/placement.js';
 import type { CatalogEntry, LogSettings } from '../../src/records/catalog-types.js';
+import { isPending, type PendingSeal } from '../../src/records/pending-seals.js';
 
 export const defaultEntry: CatalogEntry = {
   log: {
@@ -24,16 +25,13 @@ export class TestSystem extends TestStore {
   zones: Zones = new Map();
   /** Size up to which logs share a Raft group. */
   smallBytesMax = 0;
-  /** Whether all nodes know the records of partitioned logs. */
-  isPartitioning = true;
-  allowsMoreLogs = true;
-  hasTopics = true;
-  hasHyphenParts = true;
-  hasArchives = true;
-  hasRestores = true;
-  hasRestoredLetters = true;
   isFull = false;
   requireBucket: () => Promise<void> = async () => {};
+  /** Without running replicas, there is nothing to seal, so only the pending seal is removed. */
+  completeSeal = async (seal: PendingSeal): Promise<boolean> => {
+    await this.store.transact({ if: [isPending(seal)], do: [{ kind: 'delete', key: seal.key }] });
+    return true;
+  };
   readonly catalog: SystemCatalog = this.catalogOn(this.store);
 
   catalogOn(store: SystemStore, newLogRetention?: LogSettings['retention']): SystemCatalog {
@@ -45,13 +43,7 @@ export class TestSystem extends TestStore {
       ...{ defaultEntry: () => defaultEntry, nodes: () => this.nodes, zones: () => this.zones },
       newLogRetention,
       isSharing: () => this.smallBytesMax > 0,
-      isPartitioning: () => this.isPartitioning,
-      hasHyphenParts: () => this.hasHyphenParts,
-      hasMoreLogs: () => this.allowsMoreLogs,
-      hasTopics: () => this.hasTopics,
-      hasArchives: () => this.hasArchives,
-      hasRestores: () => this.hasRestores,
-      hasRestoredLetters: () => this.hasRestoredLetters,
+      completeSeal: (seal) => this.completeSeal(seal),
       isFull: () => this.isFull,
       requireBucket: () => this.requireBucket(),
     });

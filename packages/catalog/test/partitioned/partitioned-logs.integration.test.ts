@@ -198,16 +198,11 @@ test('begins again, or is forgotten, after all partitions were deleted one by on
     expect(await catalog.partitioned.find('orders')).toBeUndefined();
   }));
 
-test('stores no record before all nodes know it, and none for existing logs unless asked', () =>
-  run(async ({ partitioned }, system) => {
-    system.isPartitioning = false;
+test('stores no record for partitions that are ordinary logs, unless asked', () =>
+  run(async (catalog) => {
+    const { partitioned } = catalog;
     const count = 2;
-    for (const wanted of [{ count: 257 }, { count, hash: 'murmur2' }, { count, contentType }]) {
-      await expect(partitioned.open('orders', wanted)).rejects.toMatchObject({ code: 'needs-upgrade' });
-    }
-    const { logs } = await partitioned.open('orders', { count });
-    await expect(partitioned.adopt('orders', { count })).rejects.toMatchObject({ code: 'needs-upgrade' });
-    system.isPartitioning = true;
+    const logs = [await catalog.create('orders/0', {}), await catalog.create('orders/1', {})];
     expect(await partitioned.open('orders', { count })).toEqual({ logs });
     await expect(partitioned.adopt('orders', { count: 1 })).rejects.toThrow('has 2 partitions');
     await partitioned.adopt('orders', { count, hash: 'murmur2' });
@@ -215,16 +210,12 @@ test('stores no record before all nodes know it, and none for existing logs unle
     await expect(partitioned.open('orders', { count, hash: 'crc32' })).rejects.toThrow('by the hash murmur2');
   }));
 
-test('creates no partitions next to a plain log, but opens those of an earlier release', () =>
-  run(async (catalog, { store, clock, random, nodes }) => {
-    const mixed = new SystemCatalog({ store, clock, random, nodes: () => nodes, isPartitioning: () => false });
-    await mixed.partitioned.open('orders', { count: 256 });
-    for (const name of ['orders', 'emails']) await catalog.create(name, {});
-    for (const { partitioned } of [catalog, mixed]) {
-      await expect(partitioned.open('emails', { count: 4 })).rejects.toThrow('keeps its name');
-    }
-    expect(await catalog.partitioned.open('orders', { count: 256 })).not.toHaveProperty('partitioned');
-    await expect(catalog.partitioned.adopt('orders', { count: 256 })).rejects.toThrow('keeps its name');
+test('creates no partitions next to a plain log, but opens those that are ordinary logs', () =>
+  run(async (catalog) => {
+    for (const name of ['orders/0', 'orders/1', 'orders', 'emails']) await catalog.create(name, {});
+    await expect(catalog.partitioned.open('emails', { count: 4 })).rejects.toThrow('keeps its name');
+    expect(await catalog.partitioned.open('orders', { count: 2 })).not.toHaveProperty('partitioned');
+    await expect(catalog.partitioned.adopt('orders', { count: 2 })).rejects.toThrow('keeps its name');
   }));
 
 test.each([{ ttlSeconds: 5 }, { contentType }])('does not adopt a log that differs by %j', (purpose) =>
@@ -371,26 +362,6 @@ describe('on a full disk', () => {
     await expect(system.result(partitioned.purge(old.id))).resolves.toMatchObject({ name: 'old' });
   });
 });
-
-test('completes a growth before a deletion while a node runs an earlier release', () =>
-  run(async (catalog, system) => {
-    const { store, clock, random, nodes } = system;
-    const id = await create(catalog, many);
-    const stopping = interrupted(system, (at) => at === 2 && Promise.reject(new Error('stopped')));
-    await expect(stopping.partitioned.grow(id, { count: 2 * many })).rejects.toThrow('stopped');
-    const mixed = new SystemCatalog({ store, clock, random, nodes: () => nodes, hasDeletionReserves: () => false });
-    await mixed.partitioned.delete(id);
-    expect(await stateOf(system)).toEqual({ logs: 1, deleted: 1, 'orders deleted 3': 2 * many });
-  }));
-
-test('creates nothing during an upgrade for a caller that refuses ordinary logs', () =>
-  run(async (_, { store, clock, random, nodes }) => {
-    const catalog = new SystemCatalog({ store, clock, random, nodes: () => nodes, isPartitioning: () => false });
-    const revision = await catalog.revision();
-    const opened = catalog.partitioned.open('orders', { count: 2, refusesOrdinaryLogs: true });
-    await expect(opened).rejects.toMatchObject({ code: 'needs-upgrade' });
-    expect(await catalog.revision()).toBe(revision);
-  }));
 
 test('shows a new count when all its partitions exist, and before a key can move', () =>
   run(async (catalog, system) => {

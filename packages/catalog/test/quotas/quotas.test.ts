@@ -117,9 +117,6 @@ test('refuses invalid quotas, too many, and any before all nodes are upgraded', 
   for (const name of ['orders', 'a/*/b*', 'a b*']) {
     await expect(set({ kind: 'logs', name })).rejects.toMatchObject({ field: 'name' });
   }
-  await expect(new QuotaRules({ store, hasQuotas: () => false }).set(valid)).rejects.toMatchObject({
-    code: 'needs-upgrade',
-  });
 
   const longest = Array.from({ length: quotasMax }, (_, at) => ({ ...valid, name: String(at).padEnd(256, '"') }));
   await system.result(

@@ -75,13 +75,11 @@ it('takes appends until all founders have copied the log', async () => {
   expect(nodes.complaints).toEqual([]);
 });
 
-it('freezes without a quorum of reports only if nodes may run an earlier release', async () => {
+it('does not freeze without a quorum of reports', async () => {
   const { log, carried } = await movingLog('bc', 20_000);
   await nodes.system.pass(7000);
   expect(carried.isFrozen).toBe(false);
-  nodes.protocol = 15;
   await nodes.system.until('the log has moved', () => carried.hasMoved);
-  expect(movedBytesOf('b')).toBe(0);
   expect(await nodes.valuesOf(log)).toEqual(values);
 });
 

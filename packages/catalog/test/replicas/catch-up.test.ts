@@ -20,7 +20,7 @@ function node(reason: WaitReason | undefined, isComplete = false) {
   const state = { reason, isComplete, log: group(), system: group(), info: vi.fn<() => void>() };
   const log = { id: 'l', name: 'orders', state: 'active' };
   const catchUp = new CatchUp({
-    ...{ clock, log: state.log, system: () => state.system, hasCatalog: () => true, isGone: () => false },
+    ...{ clock, log: state.log, system: () => state.system, isGone: () => false },
     confirmCatalog: async () => {},
     awaited: { find: async () => (state.reason ? [{ log, reason: state.reason }] : []) },
     mark: { isSet: async () => state.isComplete, set: async () => void Object.assign(state, { isComplete: true }) },

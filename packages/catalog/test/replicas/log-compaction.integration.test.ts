@@ -1,4 +1,3 @@
-import { protocolNumbers } from '@commitlog/api/peer';
 import { encodeBatch } from '@commitlog/record';
 import { afterEach, expect, it } from 'vitest';
 import { encodeLog, keys } from '../../src/records/catalog-records.js';
@@ -36,15 +35,6 @@ it('gives a small compacted log a group of its own', async () => {
   expect(log.carrier).toBeUndefined();
   expect(await compacted(log)).toEqual(['water']);
   expect(nodes.runs).toEqual(['done']);
-});
-
-it('starts no run until all nodes know compaction', async () => {
-  nodes = await LogNodes.open('mixed');
-  nodes.protocol = protocolNumbers.compaction - 1;
-  const log = await create({});
-  expect(await compacted(log)).toEqual(all);
-  nodes.protocol = protocolNumbers.compaction;
-  expect(await compacted(log)).toEqual(['water']);
 });
 
 it('moves a log that an earlier release has put into a shared group, and compacts it', async () => {

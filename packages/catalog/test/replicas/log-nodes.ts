@@ -1,4 +1,3 @@
-import { featuresOf, peerProtocol } from '@commitlog/api/peer';
 import { LastUses, type SystemStore } from '@commitlog/cluster';
 import type { Quarantine } from '@commitlog/cluster/internal';
 import { CommitFile } from '@commitlog/cluster/test/internals.js';
@@ -12,6 +11,8 @@ import { Placer } from '../../src/placer.js';
 import type { CatalogEntry, CatalogLog } from '../../src/records/catalog-types.js';
 import type { SmallLogLimits } from '../../src/replicas/replica-opener.js';
 import { Replicas, type ReplicasComponents } from '../../src/replicas/replicas.js';
+import { SealDelivery, type SendSeal } from '../../src/replicas/seal-delivery.js';
+import { Sealer } from '../../src/replicas/sealer.js';
 import { defaultEntry, TestSystem } from '../logs/test-system.js';
 
 interface RunningNode {
@@ -36,7 +37,6 @@ export class LogNodes {
   readonly placer: Placer;
   rewindCursors = async (_ends: ReadonlyMap<string, number>): Promise<void> => {};
   isClockTrusted = true;
-  protocol = peerProtocol.max;
   /** The outcomes of all runs of compaction. */
   readonly runs: string[] = [];
   /** By node, for its next start. Default: findings only go to `quarantined`. */
@@ -54,6 +54,15 @@ export class LogNodes {
     this.system = system;
     this.network = new MemoryNetwork(system);
     const { store, catalog, clock, random } = system;
+    const deliveryOn = (node: string): SealDelivery =>
+      new SealDelivery({ groupOf: (id) => this.running.get(node)?.replicas.groupOf(id), sendSeal });
+    const sendSeal: SendSeal = async (node, request) =>
+      this.running.has(node) && (await deliveryOn(node).deliver(request));
+    const sealer = new Sealer({
+      ...{ self: 'sealer', store, clock, sendSeal, delivery: deliveryOn('sealer'), logger: this.#loggerOf('sealer') },
+      ...{ nodes: () => system.nodes.keys(), isLeader: () => true },
+    });
+    system.completeSeal = (seal) => sealer.complete(seal);
     this.placer = new Placer(
       { everyMs: 500, keepDeletedMs: 10_000, balanceAfterMs: 5000 },
       {
@@ -107,9 +116,7 @@ export class LogNodes {
           add: ({ storageId }) => this.quarantined.add(storageId),
         },
         isClockTrusted: () => this.isClockTrusted,
-        features: featuresOf(() => this.protocol),
         nodeCompaction: {
-          features: featuresOf(() => this.protocol),
           onRun: (outcome) => this.runs.push(outcome),
         },
         ...(this.accepted.has(name) && { accepted: this.accepted.get(name)! }),

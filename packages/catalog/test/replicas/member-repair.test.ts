@@ -17,8 +17,8 @@ import { deleteDirectory } from '../../src/replicas/delete-directory.js';
 const dir = '/data/logs/default';
 const { storageId } = identity;
 
-async function diskOf(nodes: string, values: Partial<Identity> = {}): Promise<SimulatedDisk> {
-  const disk = await newDisk(values);
+async function diskOf(nodes: string): Promise<SimulatedDisk> {
+  const disk = await newDisk();
   const founders = { voters: nodes.split('').map((node) => memberId(node, storageId)), learners: [] };
   await (await LogStorage.open({ dir, storageId, founders }, componentsOn(disk))).close();
   return disk;
@@ -78,11 +78,10 @@ it('never starts under the former id, and keeps the files, with a power cut at a
 });
 
 it.each([
-  ['it is the only voter', 'a', {}],
-  ['the other voter is no quorum', 'ab', {}],
-  ['other nodes may run an earlier release', 'abc', { protocol: 11 }],
-])('leaves a damaged member as it is if %s', async (_, nodes, values) => {
-  const disk = await diskOf(nodes, values);
+  ['it is the only voter', 'a'],
+  ['the other voter is no quorum', 'ab'],
+])('leaves a damaged member as it is if %s', async (_, nodes) => {
+  const disk = await diskOf(nodes);
   disk.flipBit(`${dir}/log/MANIFEST`, 160);
   await expect(start(disk)).rejects.toMatchObject({ code: 'corrupt' });
   expect(await disk.files.list('/data')).not.toContain('set-aside');

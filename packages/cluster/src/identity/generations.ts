@@ -1,4 +1,3 @@
-import { protocolNumbers } from '@commitlog/api/peer';
 import { SideFile } from '@commitlog/replicated-log';
 import type { Clock, Files, Logger, Random } from '@commitlog/runtime';
 import * as z from 'zod';
@@ -188,7 +187,7 @@ export class Generations {
   }
 
   #raise(): void {
-    if ((this.#directory.identity?.protocol ?? 1) < protocolNumbers.olderCopies) return;
+    if (this.#directory.identity === undefined) return;
     const state = this.#state;
     const count = this.#count + 1;
     const first = state.runs.find(({ run }) => run === this.#run)?.first ?? count;

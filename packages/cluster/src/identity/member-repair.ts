@@ -1,4 +1,3 @@
-import { protocolNumbers } from '@commitlog/api/peer';
 import { LogError } from '@commitlog/log';
 import { type MemberId, nodeOf, RaftError } from '@commitlog/raft';
 import { storedConfiguration } from '@commitlog/replicated-log';
@@ -60,11 +59,6 @@ export async function openRepaired<T>(
   }
 }
 
-/** Whether the leaders know that the members of a node may have different storage ids. */
-export function canReplaceMembers({ protocol }: Identity): boolean {
-  return protocol >= protocolNumbers.olderCopies;
-}
-
 async function isDamage(error: unknown, files: Files): Promise<boolean> {
   if (error instanceof RaftError) return error.code === 'ERR_RAFT_STORAGE' || error.code === 'ERR_RAFT_UNREADABLE';
   if (!(error instanceof LogError)) return false;
@@ -81,7 +75,7 @@ async function isReplaceable(group: NodeGroup, { directory, files }: MemberRepai
   const [own, other] = group === 'default' ? dirs : dirs.reverse();
   // Both groups have the same number of voters.
   const members = (await storedConfiguration(own!, files)) ?? (await storedConfiguration(other!, files));
-  if (members === undefined || !canReplaceMembers(identity)) return false;
+  if (members === undefined) return false;
   const hasQuorum = (voters: readonly MemberId[]): boolean =>
     voters.length === 0 || voters.filter((voter) => nodeOf(voter) !== identity.nodeId).length > voters.length / 2;
   return hasQuorum(members.voters) && hasQuorum(members.outgoing);

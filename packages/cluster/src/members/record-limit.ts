@@ -1,5 +1,4 @@
 import { ApiError } from '@commitlog/api';
-import { protocolNumbers, upgradeAdvice } from '@commitlog/api/peer';
 import { batchBytesMaxDefault, recordBytesMaxLargest } from '@commitlog/record';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
 import { decodeClusterState, encodeClusterState } from './cluster-state.js';
@@ -23,10 +22,6 @@ export async function setRecordLimit(
   await log.changeMetadata((current) => {
     const state = decodeClusterState(current);
     if (state === undefined) throw new ApiError('NO_LEADER', 'the cluster is being founded: try again');
-    if (state.protocol < protocolNumbers.largeBatches) {
-      const message = `the cluster uses protocol number ${state.protocol}, and records over 1 MiB need ${protocolNumbers.largeBatches}`;
-      throw new ApiError('FAILED_PRECONDITION', `${message}: ${upgradeAdvice}`);
-    }
     return encodeClusterState({ ...state, recordBytesMax });
   });
 }

@@ -1,4 +1,3 @@
-import { protocolNumbers } from '@commitlog/api/peer';
 import {
   inspectLog,
   type Journal,
@@ -42,8 +41,6 @@ export async function openNodeJournal(
         clock,
         onUse,
         onFailed,
-        // Until `IDENTITY` has this number, an older release may start here, and would not replay.
-        isAllowed: () => directory.identity!.protocol >= protocolNumbers.journal,
         onDamage: (damage) => quarantine.addLoss(lossBy(damage)),
         onProblem: (error) => {
           metrics.problem('journal-unavailable');

@@ -187,11 +187,7 @@ export async function openParts(
     else if (problem.kind === 'snapshot-unreadable') logger.error(fields, 'a snapshot on this disk was lost');
     else logger.warn(fields, 'a problem that the node recovers from');
   };
-  const sleep = {
-    random: components.random,
-    isUnderstood: (): boolean => features.has('sleepingGroups'),
-    areAllPatient: (): boolean => features.has('patientFollowers'),
-  };
+  const sleep = { random: components.random };
   const { commits } = quarantine;
   const host = network.newHost(settings.host, { transport, clock, files: components.files, onProblem, commits, sleep });
   const clocks = new VoterClocks(
@@ -213,7 +209,7 @@ export async function openParts(
     clock,
     housekeeper,
     place: { dir: directory.path, files: components.files },
-    ask: claimSender(identity.nodeId, { forwarding, features, liveness }),
+    ask: claimSender(identity.nodeId, { forwarding, liveness }),
   });
   let store: SystemStore | undefined;
   const hasFullDisk = (): boolean => gossip.members().some(isDiskFull);
@@ -228,7 +224,6 @@ export async function openParts(
     nameOf: () => 'default',
     isClockTrusted,
     outcomeOfOverdue,
-    canExpireProducers: () => features.has('producerExpiry'),
     onRole: (role, term, leader, cause) => {
       logger.info({ role, term, leader }, `raft: ${role} in term ${term} (${cause})`);
       wakeup.ring();
@@ -257,7 +252,6 @@ export async function openParts(
     onProblem,
     diskBudget,
     roster: new Roster({ self: member, group: 'system' }, ofRoster),
-    hasSeriesReserves: () => features.has('deletionReserves'),
     onFailed: (error) => check.failed('system', error),
     peers: new GrpcSystemPeers({ self, addressOf, ...dialer }),
   })
@@ -316,7 +310,7 @@ export function otherNodesOf(log: ReplicatedLog, { opened }: SystemGroup): reado
   return [...new Set(members.map(nodeOf))].filter((node) => node !== nodeOf(log.member.self));
 }
 
-/** Asks a node for its time. A node of an earlier release tells none. */
+/** Asks a node for its time. */
 async function timeOf(
   node: string,
   target: string | undefined,

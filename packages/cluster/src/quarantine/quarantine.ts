@@ -5,7 +5,6 @@ import { shellArgument } from '@commitlog/runtime/internal';
 import type { Alarm } from '../alarms.js';
 import { type DataDirectory, newId, storageIdIn } from '../identity/data-directory.js';
 import { Generations, type GenerationsComponents } from '../identity/generations.js';
-import { canReplaceMembers } from '../identity/member-repair.js';
 import {
   hasNamedLogs,
   listSetAside,
@@ -276,7 +275,7 @@ export class Quarantine {
     if (finding.scope === 'log') return await setReplicaAside(directory, finding, this.#with);
     const { scope, storageId } = finding;
     if (storageId !== (scope === 'directory' ? identity.storageId : storageIdIn(scope, identity))) return;
-    if (scope !== 'directory' && canReplaceMembers(identity)) await setMemberAside(directory, scope, this.#with);
+    if (scope !== 'directory') await setMemberAside(directory, scope, this.#with);
     else await setDirectoryAside(directory, this.#with);
   }
 

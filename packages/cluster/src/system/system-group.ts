@@ -1,5 +1,5 @@
 import type { Handlers } from '@commitlog/api';
-import { type peerV1, protocolNumbers, type systemV1 } from '@commitlog/api/peer';
+import type { peerV1, systemV1 } from '@commitlog/api/peer';
 import { KvStorage, KvStore, type KvStoreComponents, type KvStoreSettings } from '@commitlog/kv';
 import { isJoint, memberId, nodeOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
@@ -173,7 +173,7 @@ export class SystemGroup {
     const { log, logger } = this.#with;
     const isNeeded = (metadata: string): boolean => {
       const state = decodeClusterState(metadata);
-      return state !== undefined && state.protocol >= protocolNumbers.system && state.system === undefined;
+      return state !== undefined && state.system === undefined;
     };
     if (!log.member.isLeader || !isNeeded(log.metadata)) return;
     await log.changeMetadata((current) => {
@@ -195,8 +195,7 @@ export class SystemGroup {
     const { log, directory, files, clock } = this.#with;
     if (directory.identity!.hasSystem) return await this.#open();
     const founders = decodeClusterState(log.metadata)?.system?.founders;
-    // An older release refuses the directory once the number is noted in it.
-    if (founders === undefined || directory.identity!.protocol < protocolNumbers.system) return;
+    if (founders === undefined) return;
     const { node, ...settings } = this.#settings;
     const isFounder = founders.includes(memberId(node, settings.storageId));
     const first = isFounder ? { founders: { voters: founders, learners: [] } } : {};

@@ -1,19 +1,8 @@
 import { expect, it } from 'vitest';
-import { decodeClusterState, encodeClusterState } from '../../src/members/cluster-state.js';
 import { diskA, diskB, diskC, diskD, SystemNodes } from './system-nodes.js';
 
-it('nothing is founded before the cluster uses protocol number 3', async () => {
-  const nodes = new SystemNodes({ n1: diskA }, 2);
-  await nodes.start('n1', diskA);
-  await nodes.pass(5000);
-  expect(nodes.founders).toBeUndefined();
-  expect(nodes.running.get('n1')!.opened).toBeUndefined();
-  nodes.metadata = encodeClusterState({ ...decodeClusterState(nodes.metadata)!, protocol: 3 });
-  await nodes.until(() => nodes.running.get('n1')!.isLeader);
-});
-
 it('the other founders begin without one that is down, and it joins when it returns', async () => {
-  const nodes = new SystemNodes({ n1: diskA, n2: diskB, n3: diskC }, 3);
+  const nodes = new SystemNodes({ n1: diskA, n2: diskB, n3: diskC });
   await nodes.start('n1', diskA);
   expect(nodes.founders).toEqual([`n1@${diskA}`, `n2@${diskB}`, `n3@${diskC}`]);
   await nodes.start('n2', diskB);
@@ -24,7 +13,7 @@ it('the other founders begin without one that is down, and it joins when it retu
 });
 
 it('a founder that has lost its disk is replaced by its new disk', async () => {
-  const nodes = new SystemNodes({ n1: diskA, n2: diskB, n3: diskC }, 3);
+  const nodes = new SystemNodes({ n1: diskA, n2: diskB, n3: diskC });
   await nodes.start('n1', diskA);
   await nodes.start('n2', diskB);
   await nodes.start('n3', diskD);
@@ -32,7 +21,7 @@ it('a founder that has lost its disk is replaced by its new disk', async () => {
 });
 
 it('another leader keeps the founders that the first one has named', async () => {
-  const nodes = new SystemNodes({ n1: diskA, n2: diskB, n3: diskC }, 3);
+  const nodes = new SystemNodes({ n1: diskA, n2: diskB, n3: diskC });
   await nodes.start('n1', diskA);
   const { metadata } = nodes;
   nodes.leader = 'n2';

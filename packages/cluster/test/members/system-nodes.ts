@@ -1,3 +1,4 @@
+import { peerProtocol } from '@commitlog/api/peer';
 import { type MemberId, MemoryNetwork, memberId, nodeOf, RaftHost } from '@commitlog/raft';
 import { Wakeup } from '@commitlog/runtime';
 import { SeededRandom, SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
@@ -23,9 +24,9 @@ export class SystemNodes {
   leader = 'n1';
   metadata: string;
 
-  constructor(voters: Record<string, string>, protocol: number) {
+  constructor(voters: Record<string, string>) {
     this.#voters = Object.entries(voters).map(([node, disk]) => memberId(node, disk));
-    this.metadata = encodeClusterState({ clusterId, targetVoters: 3, removed: new Set(), protocol });
+    this.metadata = encodeClusterState({ clusterId, targetVoters: 3, removed: new Set(), protocol: peerProtocol.min });
   }
 
   get founders(): readonly MemberId[] | undefined {
@@ -52,7 +53,14 @@ export class SystemNodes {
       },
       confirm: async () => {},
     };
-    let identity: Identity = { clusterId, clusterName: 'c', nodeId, storageId, state: 'whole', protocol: 3 };
+    let identity: Identity = {
+      clusterId,
+      clusterName: 'c',
+      nodeId,
+      storageId,
+      state: 'whole',
+      protocol: peerProtocol.min,
+    };
     const directory = {
       systemPath: '/system',
       get identity() {
@@ -84,7 +92,7 @@ export class SystemNodes {
     );
     group.start();
     this.running.set(nodeId, group);
-    if (decodeClusterState(this.metadata)!.protocol >= 3) await this.until(() => group.opened !== undefined);
+    await this.until(() => group.opened !== undefined);
   }
 
   /** The voters, as their leader sees them. */

@@ -1,13 +1,5 @@
-import {
-  ApiError,
-  cutErrorText,
-  type groupsV1,
-  keptJobsMax,
-  type LaneKind,
-  laneKindOf,
-  requireOffset,
-} from '@commitlog/api';
-import { upgradeAdvice } from '@commitlog/api/peer';
+import { ApiError, cutErrorText, type groupsV1, keptJobsMax, laneKindOf, requireOffset } from '@commitlog/api';
+import { type Features, upgradeAdvice } from '@commitlog/api/peer';
 import type { Caller } from '@commitlog/broker';
 import { groupActions } from '@commitlog/broker/internal';
 import { replayGroupOf } from '@commitlog/record';
@@ -28,8 +20,7 @@ export interface JobAdministrationComponents extends JobKeysComponents {
   readonly access: GroupAccess;
   readonly index: LogIndex;
   readonly rounds: Rounds;
-  /** Whether all nodes know notes with such lanes. */
-  readonly hasShares: (by: LaneKind | undefined) => boolean;
+  readonly features: Features;
 }
 
 type Operator = Pick<Caller, 'principal' | 'signal' | 'deadlineMs'>;
@@ -87,7 +78,7 @@ export class JobAdministration {
     { principal, signal }: Operator,
     outcomeOf: (job: WaitingJob) => JobOutcome,
   ): Promise<object> {
-    const { access, index, rounds, hasShares } = this.#with;
+    const { access, index, rounds, features } = this.#with;
     const name = requireAnyGroupName(request.group);
     const offset = requireOffset(request.offset);
     access.requireOnGroup(principal, ['admin'], name);
@@ -102,7 +93,8 @@ export class JobAdministration {
         const cursors = logs.map(({ source }) => ({ log: source }));
         requireCursors(principal, { group: name, cursors, advice: 'the job is in this one' }, this.#with);
         const { within, job } = requireWaiting(logs, { ...request, offset });
-        if (!hasShares(laneKindOf(within.stored.progress?.format ?? within.stored.sharedFormat))) {
+        const by = laneKindOf(within.stored.progress?.format ?? within.stored.sharedFormat);
+        if (by === 'key-or-record' && !features.has('orderedConcurrency')) {
           throw unsupported(`the cluster's upgrade is not finished: ${upgradeAdvice}`);
         }
         requireNotes(within, nowMs);

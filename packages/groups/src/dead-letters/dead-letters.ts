@@ -42,8 +42,6 @@ export interface DeadLettersComponents extends Pick<ReplayComponents, 'store' | 
   readonly broker: Pick<Broker, 'session'>;
   /** This node. */
   readonly principal: Principal;
-  /** Whether all nodes can find the letters ahead of a cursor. Default: true. */
-  readonly hasSingleLetters?: () => boolean;
 }
 
 /** The dead letters that a group has from a log, and has not processed in a replay. */
@@ -85,9 +83,8 @@ export class DeadLetters {
     request: groupsV1.AppendDeadLettersRequest,
     caller: Caller,
   ): Promise<groupsV1.AppendDeadLettersResponse> {
-    const { hasSingleLetters } = this.#with;
     const batch = bufferOf(request.batch);
-    if (request.offset !== undefined && hasSingleLetters?.() !== false) {
+    if (request.offset !== undefined) {
       const offset = requireOffset(request.offset);
       const writer = await this.#writerOf(request, caller);
       const letter = onlyOneOf(requireOwnLetters(request.group, batch));
@@ -201,9 +198,9 @@ export class DeadLetters {
     request: groupsV1.FindDeadLettersRequest,
     caller: Caller,
   ): Promise<groupsV1.RepeatedLetters | undefined> {
-    const { coordinator, store, clock, hasSingleLetters } = this.#with;
+    const { coordinator, store, clock } = this.#with;
     const letters = coordinator.parts.index.deadLettersOf(request.logId).slice(0, 1);
-    if (request.repeatedFrom === undefined || letters.length === 0 || hasSingleLetters?.() === false) return undefined;
+    if (request.repeatedFrom === undefined || letters.length === 0) return undefined;
     const repeatedFrom = requireOffset(request.repeatedFrom);
     const untilMs = (clock.wallMs() + caller.deadlineMs) / 2;
     const isLate = (): boolean => clock.wallMs() > untilMs;

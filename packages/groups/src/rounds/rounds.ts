@@ -1,5 +1,4 @@
-import { ApiError, isNativeGroupName } from '@commitlog/api';
-import { upgradeAdvice } from '@commitlog/api/peer';
+import { ApiError } from '@commitlog/api';
 import type { SystemStore } from '@commitlog/cluster';
 import type { LimitUse } from '@commitlog/cluster/internal';
 import { pagesOf } from '@commitlog/cluster/internal';
@@ -60,10 +59,6 @@ export interface RoundsComponents {
   readonly table: TransactionTable;
   /** Maximum number of operations in one write. Default: 1,000. */
   readonly writeOperationsMax?: number;
-  /** Whether all nodes can read cursors that are stored together. Default: true. */
-  readonly isUpgraded?: () => boolean;
-  /** Whether all nodes can read the names of Kafka's groups. Default: true. */
-  readonly hasKafka?: () => boolean;
   /** How long a silent member with an open connection keeps its logs, in ms. Default: 15,000. */
   readonly memberTimeoutMs?: number;
   /** Called after each round with the groups and the transactional ids that took part. */
@@ -331,8 +326,7 @@ export class Rounds {
 
   /** @returns the transactional ids that it has stored */
   async #store(groups: readonly Group[]): Promise<readonly string[]> {
-    const isUpgraded = this.#with.isUpgraded?.() ?? true;
-    const operations = groups.flatMap((group) => operationsOf(group, isUpgraded));
+    const operations = groups.flatMap(operationsOf);
     for (const group of groups) if (!group.isDeleted) operations.push(...(await this.#subscribe(group)));
     const { ids, decisions, operations: ofIds } = this.#with.table.takeChanges();
     const all = [...operations, ...ofIds];
@@ -410,7 +404,6 @@ export class Rounds {
 
   /** Counts the group if there is room for it. */
   async #refusalToCreate(name: string): Promise<ApiError | undefined> {
-    if (!isNativeGroupName(name) && this.#with.hasKafka?.() === false) return notUpgraded(name);
     const growth = { group: name, need: await this.#needToCreate(name), sizes: [1] };
     return (await this.#hasRoom(growth)) ? undefined : noRoom(growth);
   }
@@ -461,16 +454,11 @@ export class Rounds {
   }
 }
 
-function notUpgraded(name: string): ApiError {
-  const message = `a group cannot have the name ${JSON.stringify(name)} until the cluster's upgrade is finished: use only letters, digits, "-", "_" and ".", or ${upgradeAdvice}`;
-  return new ApiError('FAILED_PRECONDITION', message);
-}
-
 function putRecord(name: string, record: StoredGroup): Operation {
   return { kind: 'put', key: groupKeys.group(name), value: encodeGroup(record) };
 }
 
-function operationsOf(group: Group, isUpgraded: boolean): readonly Operation[] {
+function operationsOf(group: Group): readonly Operation[] {
   const { name } = group;
   if (group.isDeleted) {
     return [
@@ -479,14 +467,14 @@ function operationsOf(group: Group, isUpgraded: boolean): readonly Operation[] {
     ];
   }
   const roster = group.kafka.takeChange();
-  const cursors = cursorOperationsOf(group, isUpgraded);
+  const cursors = cursorOperationsOf(group);
   if (roster === undefined) return cursors;
   return [...cursors, { kind: 'put', key: groupKeys.roster(name), value: encodeRoster(roster) }];
 }
 
-function cursorOperationsOf(group: Group, isUpgraded: boolean): readonly Operation[] {
+function cursorOperationsOf(group: Group): readonly Operation[] {
   const { name } = group;
-  const { cursors, latest } = group.takeChanges(isUpgraded);
+  const { cursors, latest } = group.takeChanges();
   if (latest !== undefined) return [{ kind: 'put', key: groupKeys.latest(name), value: encodeLatest(latest) }];
   return cursors.map(([log, cursor]) => {
     const key = groupKeys.cursor(name, log);

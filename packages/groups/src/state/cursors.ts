@@ -104,14 +104,14 @@ export class Cursors {
     return true;
   }
 
-  takeChanges(isUpgraded: boolean): GroupChanges {
+  takeChanges(): GroupChanges {
     const [changed, moved, together] = [this.#changed, this.#moved, this.#together];
     if (changed.size === 0 && moved.size === 0) return { cursors: [] };
     const latest = new Set([...together, ...moved]);
     const isWorthwhile = latest.size <= Math.min(togetherMax, moved.size * perMovedMax);
     // Not together with changed cursors: if only one of two transactions took effect, the latest
     // cursors could lack a log whose own cursor is still old.
-    if (isUpgraded && changed.size === 0 && isWorthwhile) {
+    if (changed.size === 0 && isWorthwhile) {
       for (const log of moved) together.add(log);
       moved.clear();
       return { cursors: [], latest: [...latest].map((log) => [log, this.#all.get(log)!]) };

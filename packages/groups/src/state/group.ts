@@ -147,13 +147,9 @@ export class Group {
     this.#grants.startAt(wanted, offset);
   }
 
-  /**
-   * The changes since the last call. They must be stored completely before the next one.
-   *
-   * @param isUpgraded whether all nodes can read cursors that are stored together
-   */
-  takeChanges(isUpgraded: boolean): GroupChanges {
-    return this.#cursors.takeChanges(isUpgraded);
+  /** The changes since the last call. They must be stored completely before the next one. */
+  takeChanges(): GroupChanges {
+    return this.#cursors.takeChanges();
   }
 
   // The members, and what they have.

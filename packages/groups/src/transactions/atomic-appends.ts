@@ -31,7 +31,6 @@ interface Part extends TransactionLog {
 }
 
 const codes: Readonly<Record<TransactionErrorCode, ApiErrorCode>> = {
-  'not-upgraded': 'FAILED_PRECONDITION',
   'invalid-id': 'INVALID_REQUEST',
   'invalid-timeout': 'INVALID_REQUEST',
   'unknown-id': 'UNKNOWN_PRODUCER',

@@ -4,7 +4,7 @@
  * Kafka's front end finds them in `KafkaCoordinator.transactions`, so it routes them like the calls
  * about groups: `GroupCalls.coordinator()` returns the local coordinator, forwards to one that the
  * client cannot reach, or throws `NOT_COORDINATOR`. The front end checks all permissions, because
- * only it knows the client's token. The coordinator checks the ids, the limits and the upgrade.
+ * only it knows the client's token. The coordinator checks the ids and the limits.
  */
 import { transactionPartsMax } from '@commitlog/api';
 import type { Commit, MemberClaim } from '../state/kafka-protocol.js';
@@ -21,8 +21,6 @@ export const transactionLimits = {
 } as const;
 
 export type TransactionErrorCode =
-  /** Some nodes do not know transactions yet. */
-  | 'not-upgraded'
   /** The transactional id is empty or too long, or has control characters. */
   | 'invalid-id'
   /** The timeout is not positive, or above `transactions.max-timeout`. */

@@ -14,7 +14,7 @@ const security = {
 const retry = { attempts: 2, dueAtMs: 5000, isPostponed: false };
 
 /** A member with two logs. In each, the offsets 0 and 1 wait, and 2 runs. */
-async function waiting({ takesNotes = true, hasShares = true, progressFormat = 'record/1' } = {}) {
+async function waiting({ takesNotes = true, progressFormat = 'record/1' } = {}) {
   const groups = await TestGroups.open(['orders/0', 'orders/1'], security);
   const { system, coordinator } = groups;
   const member = groups.member({ progressFormat, takesNotes });
@@ -32,7 +32,7 @@ async function waiting({ takesNotes = true, hasShares = true, progressFormat = '
     broker: { session: () => ({ read, close() {} }) as unknown as Session },
     principal: { kind: 'client', subject: 'node' },
     clock: system.clock,
-    hasShares: (by) => hasShares && by !== 'key-or-record',
+    features: { has: (feature) => feature !== 'orderedConcurrency' },
   });
   const { signal } = new AbortController();
   const as = (subject: string) => ({
@@ -91,7 +91,6 @@ test('refuses a job that does not wait', async () => {
 
 test.each([
   [{ takesNotes: false }, 'cannot retry or skip single jobs'],
-  [{ hasShares: false }, '`commitlog cluster finalize`'],
   [{ progressFormat: 'key-or-record/1' }, '`commitlog cluster finalize`'],
 ])('lists jobs, but refuses decisions with %o', async (release, message) => {
   const { list, decide } = await waiting(release);

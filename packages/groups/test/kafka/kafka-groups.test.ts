@@ -78,14 +78,6 @@ it('ends a waiting join when another node leads', async () => {
   expect(await system.result(waiting)).toBe('NOT_COORDINATOR');
 });
 
-it('stores no escaped name until all nodes can read it', async () => {
-  const { system, coordinatorWith } = await opened();
-  const { administration } = coordinatorWith({ hasKafka: () => false });
-  const request = { group: 'my sink', logs: ['orders/0'], to: { $case: 'end', value: true } as const, isDryRun: false };
-  const reset = administration.reset(request, { kind: 'client', subject: 'root' });
-  await expect(system.result(reset)).rejects.toMatchObject({ code: 'FAILED_PRECONDITION' });
-});
-
 it('lists groups with any name once, page by page', async () => {
   const { groups, system, ids } = await opened();
   const names = ['a', 'a b', 'a%20b', 'a/logs/x', 'a-b', 'ü', '__proto__'];

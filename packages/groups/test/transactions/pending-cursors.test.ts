@@ -47,7 +47,10 @@ it('stores the decision and the cursors in one write if they fit', async () => {
 });
 
 it.each([0, 1, 2, 3])('moves all cursors or none if part %i of a split write is lost', async (lost) => {
-  const { test, producer } = await withPending({ writeOperationsMax: 1, isUpgraded: () => false });
+  // The first cursors of a group are stored one by one.
+  const test = await TestTransactions.open({ writeOperationsMax: 1 });
+  const producer = await test.begin();
+  await test.addOffsets(producer, 5);
   let count = 0;
   test.beforeWrite = () => {
     count += 1;
@@ -57,7 +60,7 @@ it.each([0, 1, 2, 3])('moves all cursors or none if part %i of a split write is 
   };
   expect(await test.end(producer, 'commit')).toBe('not-coordinator');
   test.elect();
-  expect(await test.offsets(false)).toEqual(lost === 0 ? [1, 1] : [5, 5]);
+  expect(await test.offsets(false)).toEqual(lost === 0 ? [undefined, undefined] : [5, 5]);
 });
 
 it('does not move a cursor again when a successor repeats the markers', async () => {

@@ -30,7 +30,6 @@ export class TestTransactions {
   /** The same for a write to the store. */
   beforeWrite: (keys: readonly string[]) => unknown = () => {};
   leader = '';
-  isUpgraded = true;
   hasFullDisk = false;
   #nodes = 0;
 
@@ -69,7 +68,6 @@ export class TestTransactions {
       isLeading: () => this.leader === node,
       transactions: {
         ...{ markers: { mark }, random: system.random.fork(node), timeoutMsMax: 60_000 },
-        isUpgraded: () => this.isUpgraded,
         hasFullDisk: () => this.hasFullDisk,
       },
       ...components,

@@ -100,13 +100,12 @@ export class Life {
       {
         files: fault === 'no space for the journal' ? scarce : files,
         clock,
-        isAllowed: () => fault !== 'journal not allowed',
         onUse: async (isInUse) => {
           // As the write of a file would, this fails once the process has ended.
           await disk.files.list(dir);
           this.#isExpected = isInUse;
-          if (isInUse && (fault === 'journal not allowed' || fault === 'no space for the journal'))
-            this.#violation ??= new Violation('the journal waits for permission and space', `it began with: ${fault}`);
+          if (isInUse && fault === 'no space for the journal')
+            this.#violation ??= new Violation('the journal waits for space', `it began with: ${fault}`);
         },
         onProblem: () => {
           if (fault !== 'no space for the journal') sometimes.reached('a write of the journal fails');

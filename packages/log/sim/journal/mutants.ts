@@ -205,13 +205,6 @@ export const mutants: readonly Mutant[] = [
   ),
   mutant('stop-keeps-journal', 'a clean stop leaves the journal in use', rounds, '      await empty();\n', ''),
   mutant(
-    'begins-unallowed',
-    'the journal begins while an older release could still take over',
-    journal,
-    'if (isAllowed() && ',
-    'if (',
-  ),
-  mutant(
     'begins-without-space',
     'the journal takes the last space of a disk',
     journal,

@@ -32,7 +32,6 @@ const diskFaults = [
   'failed sync of the journal',
   'failed sync of a segment',
   'no space for the journal',
-  'journal not allowed',
 ] as const;
 
 /** The random choices of one process. */

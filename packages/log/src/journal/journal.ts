@@ -31,8 +31,6 @@ export interface JournalSettings extends JournalPlace {
 export interface JournalComponents {
   readonly files: Files;
   readonly clock: Clock;
-  /** The file is created only while this returns true. Default: always. */
-  readonly isAllowed?: () => boolean;
   /**
    * Awaited before the first round, with true, and when the journal is empty again. Store the
    * value durably, and pass it to the next start as `isExpected`.
@@ -152,8 +150,7 @@ export class Journal {
     this.#missedSyncs += 1;
     sync.then(this.#synced, this.#synced);
     if (this.#overlaps < this.#overlapsMin || this.#changing !== undefined || this.#isClosed) return;
-    const { clock, isAllowed = () => true } = this.#with;
-    if (isAllowed() && clock.monotonicMs() >= this.#retryAtMs) this.#change(this.#begin());
+    if (this.#with.clock.monotonicMs() >= this.#retryAtMs) this.#change(this.#begin());
   }
 
   readonly #synced = (): void => {

@@ -63,10 +63,10 @@ export class Life {
         if (!this.isDead) world.sendHeartbeat(this.node, to, heartbeat);
       },
     };
-    const { isSleepOn, sleepsFrom, settings } = world.plan;
+    const { isSleepOn, settings } = world.plan;
     const { electionTimeoutMs = 1000 } = settings;
     const random = world.random.fork(`start ${this.node} ${world.nowMs}`);
-    const sleep = { random, isUnderstood: () => this.applied >= sleepsFrom };
+    const sleep = { random };
     this.host = new RaftHost({ electionTimeoutMs }, { clock: this.#clock(), transport, ...(isSleepOn && { sleep }) });
   }
 

@@ -1,5 +1,5 @@
 import { SeededRandom } from '@commitlog/simulation';
-import type { GroupInit, Index } from '../../src/index.js';
+import type { GroupInit } from '../../src/index.js';
 
 /**
  * The random choices of a seed: the members' settings, and the speed and the faults of their world.
@@ -21,8 +21,6 @@ export interface Plan {
   readonly reentryRate: number;
   /** Whether groups sleep, and callers rest from time to time. */
   readonly isSleepOn: boolean;
-  /** Groups sleep once a node has applied this entry, as after an upgrade. */
-  readonly sleepsFrom: Index;
   /** Factor for the frequency of faults. */
   readonly faultRate: number;
 }
@@ -59,7 +57,6 @@ export function drawPlan(seed: string): Plan {
     rounds: 450,
     changeRate: pick(random, [0, 0.02, 0.1]),
     isSleepOn: ofSleep.chance(0.5),
-    sleepsFrom: pick(ofSleep, [0, 100]),
     reentryRate: pick(random, [0, 0.05]),
     // A single member commits nothing while it is down.
     faultRate: pick(random, members === 1 ? [0, 0.1] : [0, 0.5, 1, 1.3]),

@@ -45,16 +45,6 @@ export interface HostInit {
 export interface SleepComponents {
   /** Draws the id of this start. */
   readonly random: Random;
-  /**
-   * Whether all nodes of the groups can read the messages of sleeping groups and the heartbeats of
-   * nodes. Must stay true once it is. Default: they can.
-   */
-  readonly isUnderstood?: () => boolean;
-  /**
-   * Whether all nodes wait for a slow leader, which those of version 0.1 do not. Only then does a
-   * node that is short of processor time postpone the heartbeats of its groups. Default: false.
-   */
-  readonly areAllPatient?: () => boolean;
 }
 
 export interface HostComponents {
@@ -111,7 +101,6 @@ export class RaftHost {
   #nodes: ReadonlySet<string> = new Set();
   /** Whether the members of a group may have changed since these nodes were determined. */
   #isSearchNeeded = true;
-  #isUnderstood = false;
   #ticks = 0;
   #heartbeatDueTick = 0;
   /** From this time on, the next heartbeats do not wait for their tick. */
@@ -317,7 +306,7 @@ export class RaftHost {
 
   /** While all groups sleep, nothing is due before this node's next heartbeats. */
   get #ticksToSkip(): number {
-    if (!this.#awake.isEmpty || !this.#isUnderstood) return 0;
+    if (!this.#awake.isEmpty || this.#neighbours === undefined) return 0;
     return Math.max(0, Math.ceil(this.#heartbeatDueTick - this.#ticks) - 1);
   }
 
@@ -349,8 +338,7 @@ export class RaftHost {
   #view(): NodeView | undefined {
     if (this.#neighbours === undefined || this.#awake.isEmpty) return undefined;
     const { alive } = this.#neighbours;
-    const lateMs = Math.min(this.#lateness.backlogMs, backlogTimeoutsMax * this.#electionTimeoutMs);
-    const backlogMs = lateMs > 0 && this.#sleep?.areAllPatient?.() ? lateMs : 0;
+    const backlogMs = Math.min(this.#lateness.backlogMs, backlogTimeoutsMax * this.#electionTimeoutMs);
     return { ranMs: this.#ticks * this.#tickMs, alive, diskSilentMs: this.#disk.silentTicks * this.#tickMs, backlogMs };
   }
 
@@ -383,8 +371,6 @@ export class RaftHost {
     if (neighbours === undefined) return undefined;
     const isSearchDue = this.#ticks % ticksPerSearch === 0;
     this.#ticks += 1;
-    if (isSearchDue && !this.#isUnderstood) this.#isUnderstood = this.#sleep?.isUnderstood?.() ?? true;
-    if (!this.#isUnderstood) return undefined;
     neighbours.tick(this.#lateness.tickWeight);
     this.#disk.tick();
     if (isSearchDue && this.#isSearchNeeded) {
@@ -430,9 +416,6 @@ export class RaftHost {
       this.#report({ group: null, kind: 'message-dropped', reason });
       return;
     }
-    // The sender knows that all nodes understand it. This node may have been down when they agreed
-    // on that, and would never learn it from a group that sleeps until this node answers.
-    this.#isUnderstood = true;
     this.#neighbours?.receive(node, heartbeat);
   }
 

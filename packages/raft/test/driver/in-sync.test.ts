@@ -24,7 +24,7 @@ class FaultyRig extends DriverRig {
 }
 
 async function sleeping() {
-  const rig = await new FaultyRig({}, { isSleepUnderstood: () => true }).open();
+  const rig = await new FaultyRig({}, { canSleep: true }).open();
   onTestFinished(() => rig.stop());
   const leader = await rig.leader();
   await rig.until('sleep', () => rig.groups.every((group) => group.status.isAsleep));

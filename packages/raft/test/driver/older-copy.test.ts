@@ -56,7 +56,7 @@ describe('a follower that starts from an older copy of its storage', () => {
     ['a group with new entries', {}, ['e']],
     ['a group that has compacted its log', { snapshotEvery: 2, trailing: 0 }, []],
   ])('catches up with the same leader in %s', async (_, init, later) => {
-    const rig = await new DriverRig(init, { isSleepUnderstood: () => true }).open();
+    const rig = await new DriverRig(init, { canSleep: true }).open();
     const copies = await Promise.all(rig.storages.map(copyOf));
     const leader = await rig.leader();
     const { term } = leader.status;

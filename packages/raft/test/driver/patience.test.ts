@@ -16,7 +16,7 @@ class SlowRig extends DriverRig {
   heartbeatAs: (from: string, to: string, heartbeat: NodeHeartbeat) => NodeHeartbeat | null = (_from, _to, it) => it;
 
   constructor() {
-    super({ diskStallMs: timeoutMs }, { isSleepUnderstood: () => true });
+    super({ diskStallMs: timeoutMs }, { canSleep: true });
   }
 
   protected override clockOf(node: string): Clock {
@@ -404,9 +404,8 @@ test('a group on late nodes sleeps, although answers take longer than a heartbea
   expect(held.size).toBeLessThanOrEqual(16);
 });
 
-test.each([true, false])('a late leader postpones heartbeats only if all are patient: %s', async (areAllPatient) => {
+test('a late leader postpones heartbeats', async () => {
   const rig = await new SlowRig().open();
-  rig.areAllPatient = areAllPatient;
   const leader = await rig.leader();
   rig.lateMs.set(nodeOf(leader.self), 100);
   await rig.pass(10 * timeoutMs);
@@ -414,5 +413,5 @@ test.each([true, false])('a late leader postpones heartbeats only if all are pat
   rig.carriesMessage = (_from, _to, { message }) => kinds.push(message.kind) < 0;
   void leader.propose(text('work'));
   await rig.pass(timeoutMs);
-  expect(kinds.includes('heartbeat')).toBe(!areAllPatient);
+  expect(kinds).not.toContain('heartbeat');
 });

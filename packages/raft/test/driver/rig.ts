@@ -64,26 +64,25 @@ export class DriverRig {
   readonly problems: Problem[] = [];
   /** Called when a group has no work. */
   onIdle: (() => void) | undefined;
-  areAllPatient = true;
   /** Call them to tell all hosts that a sync has ended. */
   readonly syncWatchers: Set<(timing: SyncTiming) => void> = new Set();
   readonly #init: Partial<GroupInit>;
   readonly #components: { readonly format?: EntryFormat; readonly commits?: CommitHints };
-  readonly #isUnderstood: (() => boolean) | undefined;
+  readonly #canSleep: boolean;
 
-  /** @param components.isSleepUnderstood with it, groups without work may sleep while it is true */
+  /** @param components.canSleep whether groups without work sleep */
   constructor(
     init: Partial<GroupInit> = {},
     components: {
       readonly format?: EntryFormat;
       readonly commits?: CommitHints;
-      readonly isSleepUnderstood?: () => boolean;
+      readonly canSleep?: boolean;
     } = {},
   ) {
-    const { isSleepUnderstood, ...others } = components;
+    const { canSleep = false, ...others } = components;
     this.#init = init;
     this.#components = others;
-    this.#isUnderstood = isSleepUnderstood;
+    this.#canSleep = canSleep;
   }
 
   async open(): Promise<this> {
@@ -94,7 +93,7 @@ export class DriverRig {
     return this;
   }
 
-  newHost(node: string, isUnderstood: (() => boolean) | undefined = this.#isUnderstood): RaftHost {
+  newHost(node: string): RaftHost {
     return new RaftHost(
       { electionTimeoutMs: this.#init.electionTimeoutMs ?? 300 },
       {
@@ -106,9 +105,7 @@ export class DriverRig {
             return () => void this.syncWatchers.delete(watcher);
           },
         },
-        ...(isUnderstood && {
-          sleep: { random: new SeededRandom(`start ${node}`), isUnderstood, areAllPatient: () => this.areAllPatient },
-        }),
+        ...(this.#canSleep && { sleep: { random: new SeededRandom(`start ${node}`) } }),
       },
     );
   }

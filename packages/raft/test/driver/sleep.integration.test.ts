@@ -4,7 +4,7 @@ import { MemoryStorage, memberId, nodeOf, RaftHost, type RaftTransport } from '.
 import { DriverRig, ListMachine, text } from './rig.js';
 
 async function sleeping(): Promise<DriverRig> {
-  const rig = new DriverRig({}, { isSleepUnderstood: () => true });
+  const rig = new DriverRig({}, { canSleep: true });
   await rig.open();
   await rig.leader();
   await rig.until('sleep', () => rig.groups.every((group) => group.status.isAsleep));
@@ -73,28 +73,25 @@ test('a leader wakes when the replica of a follower is closed, and when it is op
   await rig.stop();
 });
 
-test.each([true, false])(
-  'a new member gets the log of a sleeping group, if its node knows of sleep: %s',
-  async (isSleepKnown) => {
-    const rig = await sleeping();
-    const leader = await rig.leader();
-    const outcome = leader.propose(text('one'));
-    await rig.pass(10);
-    await outcome;
-    const added = memberId('d', 'disk');
-    void leader.changeMembers(leader.status.configuration.index, rig.members, [added]);
-    await rig.until('sleep without the new member', () => leader.status.isAsleep);
-    const host = rig.newHost('d', () => isSleepKnown);
-    const machine = new ListMachine();
-    await rig.openMember(host, { self: added, storage: new MemoryStorage(), machine });
-    host.start();
-    await rig.until('the log', () => machine.texts.length === 1);
-    await Promise.all([rig.stop(), host.stop()]);
-  },
-);
+test('a new member gets the log of a sleeping group', async () => {
+  const rig = await sleeping();
+  const leader = await rig.leader();
+  const outcome = leader.propose(text('one'));
+  await rig.pass(10);
+  await outcome;
+  const added = memberId('d', 'disk');
+  void leader.changeMembers(leader.status.configuration.index, rig.members, [added]);
+  await rig.until('sleep without the new member', () => leader.status.isAsleep);
+  const host = rig.newHost('d');
+  const machine = new ListMachine();
+  await rig.openMember(host, { self: added, storage: new MemoryStorage(), machine });
+  host.start();
+  await rig.until('the log', () => machine.texts.length === 1);
+  await Promise.all([rig.stop(), host.stop()]);
+});
 
 test('the owner of a member learns that its group has no work, and again when that has changed', async () => {
-  const rig = new DriverRig({}, { isSleepUnderstood: () => true });
+  const rig = new DriverRig({}, { canSleep: true });
   let isAsleep = false;
   let calls = 0;
   rig.onIdle = () => {
@@ -110,20 +107,8 @@ test('the owner of a member learns that its group has no work, and again when th
   await rig.stop();
 });
 
-test('no group sleeps until every node understands it', async () => {
-  let isUnderstood = false;
-  const rig = new DriverRig({}, { isSleepUnderstood: () => isUnderstood });
-  await rig.open();
-  await rig.leader();
-  await rig.pass(5000);
-  expect(rig.groups.some((group) => group.status.isAsleep)).toBe(false);
-  isUnderstood = true;
-  await rig.until('sleep', () => rig.groups.every((group) => group.status.isAsleep));
-  await rig.stop();
-});
-
 test('hundreds of groups with an append each second send no heartbeats', async () => {
-  const rig = new DriverRig({ electionTimeoutMs: 1000 }, { isSleepUnderstood: () => true });
+  const rig = new DriverRig({ electionTimeoutMs: 1000 }, { canSleep: true });
   await rig.open();
   const open = (id: number) => Promise.all(rig.hosts.map((host, at) => rig.openGroup(host, at, `many ${id}`)));
   const groups = await Promise.all(Array.from({ length: 200 }, (_, id) => open(id)));
@@ -150,9 +135,11 @@ test('hundreds of groups with an append each second send no heartbeats', async (
 
 test('hundreds of groups that are awake keep their leaders with fewer heartbeats', async () => {
   const count = 400;
-  const rig = new DriverRig({ electionTimeoutMs: 1000 }, { isSleepUnderstood: () => false });
+  const rig = new DriverRig({ electionTimeoutMs: 1000 }, { canSleep: true });
   await rig.open();
-  const open = (id: number) => Promise.all(rig.hosts.map((host, at) => rig.openGroup(host, at, `many ${id}`)));
+  // A leader stays awake while a node that runs has not opened its member.
+  const open = (id: number) =>
+    Promise.all(rig.hosts.slice(0, 2).map((host, at) => rig.openGroup(host, at, `many ${id}`)));
   const groups = await Promise.all(Array.from({ length: count }, (_, id) => open(id)));
   await rig.until('leaders', () => groups.every((members) => members.every(({ leader }) => leader !== null)));
   const terms = (): number[] => groups.flat().map(({ status }) => status.term);

@@ -3,7 +3,7 @@ import { DriverRig } from './rig.js';
 
 /** A group without proposals. `first` would be the successor if both followers were healthy. */
 async function idleGroup() {
-  const rig = await new DriverRig({ electionTimeoutMs: 1000 }, { isSleepUnderstood: () => true }).open();
+  const rig = await new DriverRig({ electionTimeoutMs: 1000 }, { canSleep: true }).open();
   const leader = await rig.leader();
   const [first, second] = [0, 1, 2].filter((at) => rig.groups[at] !== leader) as [number, number];
   return { rig, leader, first, second };

@@ -84,7 +84,6 @@ export class CompactedMember extends Member {
         compaction: {
           policy: () => plan.policy,
           isCurrent,
-          hasSteps: () => true,
           onRun: (outcome, error) => this.#ran(outcome, error),
         },
         onRole: (role, ...others) => {

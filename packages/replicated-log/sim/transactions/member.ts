@@ -22,7 +22,6 @@ const compacted = {
 const compaction: CompactionComponents = {
   policy: () => ({ minAgeMs: 0, tombstoneMs: 0 }),
   isCurrent: async () => true,
-  hasSteps: () => true,
 };
 const archived = { archive: { objectBytes: 1500, indexObjects: 3, entryObjects: 2 } } as const;
 

@@ -52,8 +52,6 @@ export interface AppenderComponents {
   readonly pageRanges: number;
   /** Returns the id of a new producer; 0 for the index of its registration. */
   readonly newProducerId: () => number;
-  /** Whether all members know temporary producers. */
-  readonly canExpireProducers: () => boolean;
   /** Whether the carried logs are at their limit of producers, which is higher for named ones. */
   readonly isCrowded: (isNamed: boolean) => boolean;
   /** Whether the disks let records go on, and how many may be in flight. */
@@ -329,12 +327,9 @@ export class Appender {
   }
 
   #openingOf(owner: ProducerOwner, leaderState: LeaderState): Opening {
-    const { canExpireProducers, newProducerId } = this.#with;
+    const { newProducerId } = this.#with;
     const opening = leaderState.opening(owner, newProducerId);
-    // Earlier releases ignore both fields, and all members need the same table.
-    const registration: Registration = canExpireProducers()
-      ? { ...opening.registration, isDated: true }
-      : { ...opening.registration, isTemporary: undefined };
+    const registration: Registration = { ...opening.registration, isDated: true };
     return { ...opening, registration };
   }
 

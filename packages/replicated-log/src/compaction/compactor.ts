@@ -30,7 +30,7 @@ export interface CompactionSettings {
   readonly keyBytesMax?: number;
   /** Size of the entries with copied records. Appends wait behind one. Default: 128 KiB. */
   readonly entryBytes?: number;
-  /** Free disk space that a run never takes. Default: 0, or 64 MiB without `hasSteps`. */
+  /** Free disk space that a run never takes. Default: 0. */
   readonly spareBytes?: number;
   /** The rate at which the runs of a node copy together. Default: no limit. */
   readonly bytesPerSecond?: number;
@@ -42,11 +42,6 @@ export interface CompactionComponents {
   readonly policy: () => CompactionPolicy | undefined;
   /** Asked before a run, because a member may have an outdated policy. A rejection is a failure. */
   readonly isCurrent: (policy: CompactionPolicy) => Promise<boolean>;
-  /**
-   * Whether all members run a release after 0.1.0. Then a run that lacks space for its whole copy
-   * works in several steps, and automatic runs spare the newest records. Default: false.
-   */
-  readonly hasSteps?: () => boolean;
   /** Not called for a run that another leader, a trim or a new policy has interrupted. */
   readonly onRun?: (outcome: 'done' | 'failed', error?: unknown) => void;
 }
@@ -108,7 +103,7 @@ const defaults: Required<CompactionSettings> = {
 };
 /** Each failed run may leave a copy on the disks. So the pauses double, up to this many checks. */
 const skippedChecksMax = 120;
-const noPolicy = 'this log cannot be compacted at present: it is being deleted, or a node needs an upgrade';
+const noPolicy = 'this log cannot be compacted at present: it is being deleted';
 
 /** Begins the runs of a compacted log on its leader, and reports on them. */
 export class Compactor implements Reliever {
@@ -148,8 +143,7 @@ export class Compactor implements Reliever {
       { log, state, group, clock, space },
     );
     this.#disks = disks;
-    const hasSteps = (): boolean => components.node?.hasSteps?.() === true;
-    this.#schedule = new Schedule(all, { log, state, disks, clock, nowMs, hasSteps, reclaimableEnd });
+    this.#schedule = new Schedule(all, { log, state, disks, clock, nowMs, reclaimableEnd });
     this.#job = jobs.add({
       kind: 'compaction',
       after: retention,
@@ -318,7 +312,7 @@ export class Compactor implements Reliever {
     if (occasion === undefined || !this.#schedule.isPossible(occasion.boundary)) throw new Interrupted();
     if (occasion !== regular) this.#schedule.seen();
     attempt.run = new Run(
-      { ...this.#settings, policy, occasion, hasSteps: node.hasSteps?.() === true },
+      { ...this.#settings, policy, occasion },
       {
         log,
         state,

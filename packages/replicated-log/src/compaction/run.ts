@@ -28,8 +28,6 @@ export interface CompactionPolicy {
 export interface RunSettings {
   readonly policy: CompactionPolicy;
   readonly occasion: Occasion;
-  /** Whether all members understand a run of several steps. */
-  readonly hasSteps: boolean;
   readonly keyBytesMax: number;
   readonly entryBytes: number;
   readonly batchBytesMax: number;
@@ -200,13 +198,12 @@ export class Run {
   /** Waits until the disks have space for a step, and returns the largest one. */
   async #claim(): Promise<Step> {
     const { disks, random } = this.#with;
-    const possible = stepsFrom(this.#start.index, this.#pieces, (at) => this.#copyBytesOf(at));
-    const steps = this.#settings.hasSteps ? possible : possible.slice(-1);
+    const steps = stepsFrom(this.#start.index, this.#pieces, (at) => this.#copyBytesOf(at));
     const sizes = steps.map(({ bytes }) => bytes);
     const waitedMs = { busy: 0, full: 0 };
     for (;;) {
       this.#requireCurrent();
-      const claim = await disks.claim(sizes, this.#settings.hasSteps);
+      const claim = await disks.claim(sizes);
       if (claim.kind === 'granted') return steps[claim.at]!;
       if (waitedMs[claim.kind] >= patienceMs[claim.kind]) throw claim.error;
       this.phase = 'waiting';
@@ -277,7 +274,7 @@ export class Run {
       copiedFrom: this.#history?.copiedFrom ?? this.#firstOffset,
       purgedOffset: Math.max(purgedOffset, this.#history?.purgedOffset ?? 0),
       marks: neededMarks(this.#history?.marks ?? [], this.#expiredMs),
-      ...(this.#settings.hasSteps && { endOffset: this.#endOffset }),
+      endOffset: this.#endOffset,
       ...((!isLast || this.#steps > 0) && { step }),
       ...(isLast && this.#results),
     });

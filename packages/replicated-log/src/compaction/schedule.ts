@@ -23,8 +23,6 @@ export interface ScheduleComponents {
   readonly clock: Clock;
   /** The time from which ages are counted. */
   readonly nowMs: () => number;
-  /** See `CompactionComponents`. */
-  readonly hasSteps: () => boolean;
 }
 
 /** Why a run begins, and up to where it compacts the log. */
@@ -145,9 +143,7 @@ export class Schedule {
 
   /** The head has the records within both `headMs` and `headBytes`, rounded up to segments. */
   async #beforeHead(end: LogPosition): Promise<LogPosition> {
-    const { log, state, nowMs, hasSteps } = this.#with;
-    // An older switch cannot tell readers that a record after its boundary has displaced a stub.
-    if (!hasSteps()) return end;
+    const { log, state, nowMs } = this.#with;
     const { headMs, headBytes } = this.#settings;
     const time = nowMs() - headMs;
     if (headMs === 0 || headBytes === 0 || end.appendTime < time) return end;

@@ -25,8 +25,6 @@ export interface ProducerExpiryComponents {
   readonly clock: Clock;
   readonly jobs: Pick<Jobs, 'add'>;
   readonly isClockTrusted: () => boolean;
-  /** Whether all members understand an expiry. */
-  readonly isEnabled: () => boolean;
   readonly commit: (expiry: Expiry) => Promise<unknown>;
 }
 
@@ -71,16 +69,16 @@ export class ProducerExpiry {
 
   /** Whether the carried logs have reached their limit of producers, and time will make room. */
   isCrowded(isNamed: boolean): boolean {
-    const { carried, state, clock, isEnabled } = this.#with;
+    const { carried, state, clock } = this.#with;
     const countMax = this.#settings.carriedMax * (isNamed ? 1 + namedReserve : 1);
-    if (carried.count < countMax || !isEnabled()) return false;
+    if (carried.count < countMax) return false;
     // Append times never decrease. If a wrong clock has set them ahead, no producer becomes idle.
     return state.applied.appendTime <= clock.wallMs() + this.#settings.temporaryMs;
   }
 
   #next(): Step | undefined {
-    const { group, isEnabled, isClockTrusted } = this.#with;
-    const nowMs = group.isLeader && isEnabled() && isClockTrusted() ? this.#settledMs() : undefined;
+    const { group, isClockTrusted } = this.#with;
+    const nowMs = group.isLeader && isClockTrusted() ? this.#settledMs() : undefined;
     return nowMs === undefined ? undefined : { run: () => this.#expire(nowMs).then(() => this.#shed(nowMs)) };
   }
 

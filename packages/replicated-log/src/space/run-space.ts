@@ -12,7 +12,7 @@ import type { ReplicaSpace } from './replica-space.js';
 
 export interface RunSpaceSettings {
   readonly segmentBytes: number;
-  /** Free space that a run must leave. The default depends on `hasSteps`. */
+  /** Free space that a run must leave. Default: 0. */
   readonly spareBytes: number | undefined;
 }
 
@@ -43,8 +43,6 @@ const shares = {
 const newShareMin = 1 / 32;
 /** If only a minority of followers is short, it waits for this share of the history. */
 const minorityShareMin = 1 / 4;
-/** Nodes that know no steps make no claims, so their runs need a margin. */
-const unclaimedSpareBytes = 64 * 1024 * 1024;
 /** How often a run checks that it can still do without the members that it has left out. */
 const recallCheckMs = 100;
 
@@ -133,11 +131,9 @@ export class RunSpace {
    * once the nodes have the claim, so the later one of two claims sees the earlier one.
    *
    * @param sizes of the possible steps in bytes, ascending
-   * @param hasSteps if false, the only size is that of the whole copy
    */
-  async claim(sizes: readonly number[], hasSteps: boolean): Promise<StepClaim> {
+  async claim(sizes: readonly number[]): Promise<StepClaim> {
     await this.#claim(0);
-    if (!hasSteps) return this.#checkWhole(sizes[0]!);
     const wanted = this.#choose(sizes);
     if (wanted.kind !== 'granted') return wanted;
     await this.#claim(sizes[wanted.at]!);
@@ -208,13 +204,6 @@ export class RunSpace {
     if (!isWorthWaiting && this.#holdsForQuorum(fits)) return { kind: 'granted', at: 0 };
     const error = this.#noSpace(Math.ceil(least / shares.alone) + spareBytes);
     return { kind: busy.length > 0 ? 'busy' : 'full', error };
-  }
-
-  /** The factor leaves space for appends, and for the runs of other nodes. */
-  #checkWhole(bytes: number): StepClaim {
-    const expected = 2 * bytes + (this.#settings.spareBytes ?? unclaimedSpareBytes);
-    if (this.#holdsForQuorum((disk) => disk.freeBytes >= expected)) return { kind: 'granted', at: 0 };
-    return { kind: 'full', error: this.#noSpace(expected) };
   }
 
   #noSpace(expected: number): ReplicatedLogError {

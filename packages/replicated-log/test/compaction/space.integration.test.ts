@@ -14,7 +14,6 @@ async function start(settings: Partial<ReplicatedLogSettings> = {}, bytesPerSeco
   const compaction = { entryBytes: 4000, bytesPerSecond, ...settings.compaction };
   logs = new KeyedLogs('space', { ...settings, compaction });
   logs.asksForSpace = 'withClaims';
-  logs.compaction = { ...logs.compaction!, hasSteps: () => true };
   for (const at of [0, 1, 2]) {
     logs.reserve = new Reserve('/', logs.disks[at]!.files, { bytes: 2 ** 19 });
     await logs.start(at);
@@ -240,14 +239,4 @@ test('by default, only a request or a shortage compacts the newest records', asy
   leave(60_000);
   await logs.until('a run ends', () => logs.runs.length === 1);
   expect(withoutOffsets(await logs.served())).toHaveLength(10);
-});
-
-test('without steps, an automatic run spares no record', async () => {
-  logs = await new KeyedLogs('space', {
-    retention: { checkMs: 100 },
-    compaction: { newBytesMin: 1, headMs: 60_000 },
-  }).startAll();
-  await logs.write('a=1 a=2');
-  await logs.pass(1000);
-  expect(await logs.served()).toBe('1:a=2');
 });

@@ -14,7 +14,6 @@ async function started(carriedMax = 1000, checkMs = 50) {
   const settings = { carriesLogs: true, retention: { checkMs }, producerExpiry: { graceMs, carriedMax } };
   const logs = await new Logs('expiry', settings).startAll();
   onTestFinished(() => logs.stop());
-  logs.canExpireProducers = true;
   const group = await logs.leading();
   const wallMs = logs.clock.wallMs.bind(logs.clock);
   let aheadMs = 0;
@@ -115,18 +114,6 @@ test('leaves time for a retry after the clock has jumped', async () => {
   expect(counts()).toEqual([0, 0, 0]);
 });
 
-test('neither marks nor forgets a producer until all members understand that', async () => {
-  const { logs, group, jump, counts } = await started();
-  logs.canExpireProducers = false;
-  await logs.settled(group.openProducer({ isTemporary: true }));
-  await logs.settled(group.append(batchOf(['a'], kafka), asKafka));
-  await jump(1000);
-  expect(counts()).toEqual([2, 2, 2]);
-  logs.canExpireProducers = true;
-  await jump(0);
-  expect(counts()).toEqual([1, 1, 1]);
-});
-
 test('continues from a saved state after a restart of all members', async () => {
   const { logs, group, jump, counts } = await started();
   await logs.settled(group.carried('tea').append(batchOf(['a'], kafka), asKafka));
@@ -182,17 +169,6 @@ describe('a group at its limit of producers', () => {
     await jump(0.1);
     await logs.settled(log.openProducer({ isTemporary: true }));
     await expect(send(0)).rejects.toMatchObject({ code: 'sequence-stale' });
-  });
-
-  test('makes all the room in one check after an upgrade', async () => {
-    const checkMs = 2000;
-    const { logs, group, jump } = await started(20, checkMs);
-    logs.canExpireProducers = false;
-    for (let at = 0; at < 50; at += 1) await logs.settled(request(group.carried('tea'), `${at}`));
-    logs.canExpireProducers = true;
-    // The first check only reads the clock.
-    await jump(2, 2.5 * checkMs);
-    expect(group.producerCount).toBeLessThanOrEqual(15);
   });
 
   test('forgets the HTTP producers of an idle log before those of a busy one', async () => {

@@ -40,7 +40,7 @@ test.each([
   [15, true, 'granted'],
   [14, true, 'full'],
 ])('a step of 16 MiB with %i MiB free, after an interruption: %s, is %s', async (free, hasLeftovers, kind) => {
-  expect(await disksOf({ a: { freeBytes: free * mib } }, hasLeftovers).claim([16 * mib], true)).toMatchObject({ kind });
+  expect(await disksOf({ a: { freeBytes: free * mib } }, hasLeftovers).claim([16 * mib])).toMatchObject({ kind });
 });
 
 test.each([
@@ -49,7 +49,7 @@ test.each([
   [0, 100, 'granted'],
 ])('a step of %i MiB, with a claim on a follower that has %i MiB free, is %s', async (size, free, kind) => {
   const disks = disksOf({ c: { freeBytes: free * mib, claimedBytes: 70 * mib } });
-  expect(await disks.claim([size * mib], true)).toMatchObject({ kind });
+  expect(await disks.claim([size * mib])).toMatchObject({ kind });
 });
 
 test.each([
@@ -57,14 +57,14 @@ test.each([
   [1000, 'granted'],
 ])('a step that fits next to another claim, with %i MiB uncompacted, is %s', async (uncompacted, kind) => {
   const disks = disksOf({ a: { freeBytes: 100 * mib, claimedBytes: 40 * mib, uncompactedBytes: uncompacted * mib } });
-  expect(await disks.claim([16 * mib], true)).toMatchObject({ kind });
+  expect(await disks.claim([16 * mib])).toMatchObject({ kind });
 });
 
 test('a silent follower does not stand in for one without space', async () => {
   const silent = { steadyMs: 0 };
-  expect(await disksOf({}, false, silent).claim([16 * mib], true)).toMatchObject({ kind: 'granted' });
+  expect(await disksOf({}, false, silent).claim([16 * mib])).toMatchObject({ kind: 'granted' });
   const disks = disksOf({ c: { freeBytes: 10 * mib } }, false, silent);
-  expect(await disks.claim([16 * mib], true)).toMatchObject({ kind: 'full' });
+  expect(await disks.claim([16 * mib])).toMatchObject({ kind: 'full' });
 });
 
 test.each([
@@ -74,7 +74,7 @@ test.each([
   [{ isLost: true }, []],
 ])('if the other follower is %o, a step that nearly fills one leaves out %o', async (ofB, leftOut) => {
   const disks = disksOf({ c: { freeBytes: 20 * mib } }, false, ofB);
-  await disks.claim([0], true);
+  await disks.claim([0]);
   expect(await disks.canTake(16 * mib)).toBe(true);
   expect(claim.mock.lastCall?.[1]).toEqual(leftOut);
 });
@@ -82,7 +82,7 @@ test.each([
 test('a follower that was left out is taken back when the other one fails', async () => {
   const b = { isLost: false };
   const disks = disksOf({ c: { freeBytes: 20 * mib } }, false, b);
-  await disks.claim([0], true);
+  await disks.claim([0]);
   await disks.canTake(16 * mib);
   clock.advance(1000);
   expect(claim.mock.lastCall?.[1]).toEqual(['c']);
@@ -95,7 +95,7 @@ test('a follower that was left out is taken back when the other one fails', asyn
 test('a follower stays out if the copy so far would fill its disk', async () => {
   const b = { isLost: false };
   const disks = disksOf({ c: { freeBytes: 20 * mib } }, false, b, 19 * mib);
-  await disks.claim([0], true);
+  await disks.claim([0]);
   await disks.canTake(16 * mib);
   b.isLost = true;
   clock.advance(1000);
@@ -117,10 +117,4 @@ test('one full follower starts a run only for a quarter of the history', () => {
   expect(disksOf({ c: full }).isShortOf(250 * mib)).toBe(true);
   expect(disksOf({ a: full }).isShortOf(mib)).toBe(true);
   expect(disksOf({ b: full, c: full }).isShortOf(mib)).toBe(true);
-});
-
-test('without steps, a run needs twice its copy and 64 MiB', async () => {
-  const disks = disksOf({ a: { freeBytes: 264 * mib } });
-  expect(await disks.claim([100 * mib], false)).toMatchObject({ kind: 'granted' });
-  expect(await disks.claim([101 * mib], false)).toMatchObject({ kind: 'full' });
 });

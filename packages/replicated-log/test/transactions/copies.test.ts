@@ -28,7 +28,6 @@ test('a compaction lets neither aborted nor open records replace a value', async
 
 test('a compaction by itself ends before an open transaction', async () => {
   const logs = new KeyedLogs('open', { compaction: { newBytesMin: 1 }, retention: { checkMs: 50 } });
-  logs.compaction = { ...logs.compaction!, hasSteps: () => true };
   await logs.startAll();
   logs.policy = undefined;
   const log = await logs.leading();
@@ -48,7 +47,6 @@ test('a compaction by itself ends before an open transaction', async () => {
 test('a shortage of space waits for an open transaction, and then compacts its records', async () => {
   const logs = new KeyedLogs('short', { retention: { checkMs: 100 } });
   const isCurrent = vi.spyOn(logs, 'isCurrent');
-  logs.compaction = { ...logs.compaction!, hasSteps: () => true };
   const a = new Transactional(logs, await (await logs.startAll()).leading(), 'a');
   await logs.write('m=1');
   await a.begin(...Array.from({ length: 20 }, () => `k=${'.'.repeat(4000)}`));

@@ -270,7 +270,6 @@ describe.each([
       retention: { checkMs: 50 },
       producerExpiry: { graceMs: 100 },
     });
-    logs.canExpireProducers = true;
     await a.run('abort', 'a=1');
     jump(25 * 3_600_000);
     await logs.pass(1000);

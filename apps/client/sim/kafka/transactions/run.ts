@@ -41,7 +41,7 @@ export class TransactionRun {
         ...limits,
         transactions: {
           markers: { mark: ({ id }, marker) => process.hear(logs.mark(id, marker)) },
-          ...{ random, timeoutMsMax: transactionTimeoutMs, isUpgraded: () => true },
+          ...{ random, timeoutMsMax: transactionTimeoutMs },
         },
       }),
     });
