@@ -12,7 +12,7 @@ export async function checkedHealthOf(
   sync: SyncReport,
 ): Promise<LogsHealth> {
   // The catalog does not list these, and every node may lead them.
-  const unlisted = sync.unchecked.length === 0 ? [defaultLog, systemId] : [];
+  const unlisted = [defaultLog, systemId];
   // Logs are created and change their leaders in a healthy cluster, too. Those are judged last.
   async function* entries(): AsyncGenerator<CatalogEntry, void, undefined> {
     const [ids, groups] = [new Set<string>(), new Set(unlisted)];

@@ -82,9 +82,9 @@ export function groupOf({ log, carrier }: CatalogEntry): string {
 
 /** Whether a leader should have reported on the replicas of a log, and has not. */
 export function isUnconfirmed(entry: CatalogEntry, nodes: Nodes, sync: SyncReport): boolean {
-  const { log, replicas } = entry;
+  const { log } = entry;
   if (log.state !== 'active' || log.isCarrier || sync.of(groupOf(entry)) !== undefined) return false;
-  return spareVoters(entry, nodes) >= 0 && !replicas.some(({ node }) => sync.unchecked.includes(node));
+  return spareVoters(entry, nodes) >= 0;
 }
 
 /** Whether a log has fewer voters than its settings and the members, up or down, allow. */

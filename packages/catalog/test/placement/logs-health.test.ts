@@ -133,13 +133,12 @@ it.each([
   { when: 'one is behind', reported: ['c'], expected: { fragile: 1 } },
   { when: 'two are behind', reported: ['b', 'c'], expected: { stopped: 1 } },
   { when: 'no leader reports', expected: { unconfirmed: 1, examples: ['abc'] } },
-  { when: 'an earlier release may lead', unchecked: ['c'], expected: { atRisk: 0 } },
-])('judges the replicas of a log by its new leader: $when', async ({ reported, unchecked = [], expected }) => {
+])('judges the replicas of a log by its new leader: $when', async ({ reported, expected }) => {
   const groups = new Map(['default', 'system'].map((group) => [group, inspectionV1.LedGroup.fromPartial({})]));
   const waitFor = async (awaited: ReadonlySet<string>): Promise<void> => {
     if (reported && awaited.has('abc')) groups.set('abc', inspectionV1.LedGroup.fromPartial({ outOfSync: reported }));
   };
-  const sync = { outOfSync: [], unchecked, of: (group: string) => groups.get(group), waitFor };
+  const sync = { outOfSync: [], of: (group: string) => groups.get(group), waitFor };
   const health = await checkedHealthOf({ entries: () => entries(log('abc')) }, nodes, sync);
   expect(health).toMatchObject({ logs: 1, unconfirmed: 0, ...expected });
 });

@@ -5,8 +5,6 @@ import { type Clock, sleep } from '@commitlog/runtime';
 export interface SyncReport {
   /** The running nodes that have a voter which is not in sync. */
   readonly outOfSync: readonly string[];
-  /** The running nodes whose release reports nothing. */
-  readonly unchecked: readonly string[];
   /** `undefined` if no leader has reported this Raft group. */
   of(group: string): inspectionV1.LedGroup | undefined;
   /** Gives these groups a moment to elect their leaders, and asks again. */
@@ -16,8 +14,6 @@ export interface SyncReport {
 export interface SyncSurveyComponents {
   /** The running nodes, including this one. */
   readonly nodes: () => readonly string[];
-  /** Whether the release of a node knows the question. */
-  readonly canReport: (node: string) => boolean;
   readonly ask: (node: string, timeoutMs: number) => Promise<readonly inspectionV1.LedGroup[]>;
   readonly clock: Clock;
 }
@@ -27,7 +23,6 @@ const pausesMs = [50, 150, 400, 800, 1600];
 
 /** Asks all nodes about the groups that they lead, and collects the answers as they arrive. */
 export class SyncSurvey implements SyncReport {
-  readonly unchecked: readonly string[];
   readonly #timeoutMs: number;
   readonly #with: SyncSurveyComponents;
   readonly #groups: Map<string, inspectionV1.LedGroup> = new Map();
@@ -36,7 +31,6 @@ export class SyncSurvey implements SyncReport {
   constructor({ timeoutMs }: { readonly timeoutMs: number }, components: SyncSurveyComponents) {
     this.#timeoutMs = timeoutMs;
     this.#with = components;
-    this.unchecked = components.nodes().filter((node) => !components.canReport(node));
   }
 
   get groups(): readonly inspectionV1.LedGroup[] {
@@ -53,9 +47,7 @@ export class SyncSurvey implements SyncReport {
 
   /** Resolves when each node has answered or timed out. Never rejects. */
   async askAll(): Promise<void> {
-    const { nodes, canReport } = this.#with;
-    const asked = nodes().filter(canReport);
-    await Promise.all(asked.map((node) => this.#ask(node)));
+    await Promise.all(this.#with.nodes().map((node) => this.#ask(node)));
   }
 
   async waitFor(groups: ReadonlySet<string>): Promise<void> {

@@ -1,12 +1,11 @@
 import { ApiError, defaultLog } from '@commitlog/api';
-import { inspectionV1, protocolNumbers } from '@commitlog/api/peer';
+import { inspectionV1 } from '@commitlog/api/peer';
 import { nodeOf, type RaftGroup } from '@commitlog/raft';
 import type { Clock } from '@commitlog/runtime';
 import { Followers } from '../health/followers.js';
 import { InSyncReplicas } from '../health/in-sync-replicas.js';
 import type { SyncReport } from '../health/sync-survey.js';
 import type { Group } from '../members/hand-over.js';
-import { protocolHintOf } from '../members/roster.js';
 import { askNode } from '../peers/ask-node.js';
 import { systemId } from '../system/system-group.js';
 import type { NodeParts } from './node-parts.js';
@@ -23,13 +22,10 @@ export function syncReports(
   logs: OtherLogs,
   clock: Clock,
 ): { readonly followers: Followers; readonly inSync: InSyncReplicas } {
-  const { self, host, view, features, gossip, liveness, isRemoved } = parts;
+  const { self, host, view, liveness, isRemoved } = parts;
   const followers = new Followers({ groups: () => groupsInUse(parts, logs), host, liveness, isRemoved });
   const inSync = new InSyncReplicas({
     nodes: () => view.nodes().filter((node) => liveness.isRunning(node)),
-    // During an upgrade, the nodes that have the new release already ask each other.
-    canReport: (node) =>
-      features.has('syncReports') || protocolHintOf(gossip.member(node)) >= protocolNumbers.syncReports,
     ask: async (node, timeoutMs) => (node === self.nodeId ? followers.report() : groupsLedBy(node, timeoutMs, parts)),
     unconfirmedOn: async (node, report) =>
       new Set([...(await logs.unconfirmedOn(node, report)), ...(awaitsSystem(node, report, parts) ? [systemId] : [])]),
@@ -60,6 +56,6 @@ async function groupsLedBy(
  */
 function awaitsSystem(node: string, report: SyncReport, { host }: NodeParts): boolean {
   const voters = host.groupOf(systemId)?.status.configuration.configuration.voters ?? [];
-  const isExpected = report.unchecked.length === 0 && voters.some((voter) => nodeOf(voter) === node);
+  const isExpected = voters.some((voter) => nodeOf(voter) === node);
   return isExpected && report.of(systemId) === undefined;
 }

@@ -4,14 +4,13 @@ import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import { InSyncReplicas } from '../../src/health/in-sync-replicas.js';
 
-type Answer = Partial<inspectionV1.LedGroup> | 'old' | 'silent' | 'failed';
+type Answer = Partial<inspectionV1.LedGroup> | 'silent' | 'failed';
 
 function given(answers: Record<string, Answer>) {
   const clock = new SimulatedClock();
   const asked: string[] = [];
   const replicas = new InSyncReplicas({
     nodes: () => Object.keys(answers),
-    canReport: (node) => answers[node] !== 'old',
     async ask(node) {
       asked.push(node);
       const answer = answers[node]!;
@@ -25,9 +24,9 @@ function given(answers: Record<string, Answer>) {
   return { replicas, asked, clock };
 }
 
-it('believes the leader of the latest term, and asks no node of an earlier release', async () => {
-  const { replicas, asked } = given({ a: { term: 3, outOfSync: ['b'] }, b: { term: 2 }, c: 'old', d: 'failed' });
-  expect(await replicas.current()).toMatchObject({ outOfSync: ['b'], unchecked: ['c'] });
+it('believes the leader of the latest term', async () => {
+  const { replicas, asked } = given({ a: { term: 3, outOfSync: ['b'] }, b: { term: 2 }, d: 'failed' });
+  expect(await replicas.current()).toMatchObject({ outOfSync: ['b'] });
   expect(asked).toEqual(['a', 'b', 'd']);
 });
 
