@@ -21,4 +21,4 @@ export { isSourceDenied } from './calls/source-denials.js';
 export type { Throttle, Traffic } from './quotas/throttle.js';
 export { isBlocked, stableEndOf } from './reads/stable-end.js';
 export { batchOf } from './requests/replica-appends.js';
-export { gapsRefused, needsUpgrade, toApiError } from './routing/errors.js';
+export { gapsRefused, toApiError } from './routing/errors.js';

@@ -23,7 +23,7 @@ import type {
   PartitionedAdministration,
 } from './calls/administration-types.js';
 import type { Call, Caller } from './calls/call.js';
-import { requireCatalog, withCatalog } from './calls/catalog-errors.js';
+import { withCatalog } from './calls/catalog-errors.js';
 import { lastDeleted, listedLogs } from './calls/deleted-logs.js';
 import { traitsOf } from './calls/log-traits.js';
 import type { Permissions } from './calls/permissions.js';
@@ -38,8 +38,7 @@ import { isPartitioned, type NameOwner } from './routing/name-resolver.js';
 import type { Logs } from './routing/routes.js';
 
 export interface LogAdministrationComponents {
-  /** `undefined` until every node knows more than one log. */
-  readonly logs: () => Pick<Logs, 'catalog'> | undefined;
+  readonly logs: Pick<Logs, 'catalog'>;
   readonly router: Pick<LogRouter, 'read' | 'lead'>;
   readonly reader: Pick<LogReader, 'bounds'>;
   readonly clock: Clock;
@@ -323,7 +322,7 @@ export class LogAdministration {
   }
 
   get #catalog(): Catalog {
-    return requireCatalog(this.#with.logs());
+    return this.#with.logs.catalog;
   }
 
   /** Runs an operation on an existing log. Without one, the error names similar logs. */

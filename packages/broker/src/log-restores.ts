@@ -5,7 +5,7 @@ import { ReplicatedLog } from '@commitlog/replicated-log';
 import { TaskLimit } from '@commitlog/runtime';
 import type { Naming, RestoredBatches } from './calls/administration-types.js';
 import type { Caller } from './calls/call.js';
-import { requireCatalog, withCatalog } from './calls/catalog-errors.js';
+import { withCatalog } from './calls/catalog-errors.js';
 import { deletedPartitioned } from './calls/deleted-logs.js';
 import type { LogName, Permissions } from './calls/permissions.js';
 import { withApiErrors } from './routing/errors.js';
@@ -13,7 +13,7 @@ import type { LogRouter } from './routing/log-router.js';
 import type { Logs } from './routing/routes.js';
 
 export interface LogRestoresComponents {
-  readonly logs: () => Pick<Logs, 'catalog'> | undefined;
+  readonly logs: Pick<Logs, 'catalog'>;
   readonly router: Pick<LogRouter, 'locate' | 'appenderAt' | 'passOn'>;
 }
 
@@ -42,7 +42,7 @@ export class LogRestores {
   begin(wanted: WantedRestore): ReturnType<RestoreCatalog['begin']> {
     return withCatalog(() => {
       this.#require({ name: wanted.name, count: wanted.partitioned?.count });
-      return this.#restores.begin(wanted, { signal: this.#caller.signal });
+      return this.#catalog.restores.begin(wanted, { signal: this.#caller.signal });
     }, wanted.name);
   }
 
@@ -91,7 +91,7 @@ export class LogRestores {
         (await deletedPartitioned(requireLogName(name), requireId(id), this.#catalog)) ??
         (await partitioned.resolve(name))?.partitioned;
       this.#require({ name, count: all?.count });
-      await this.#restores.finish({ name, id }, { ...options, requireComplete, signal: this.#caller.signal });
+      await this.#catalog.restores.finish({ name, id }, { ...options, requireComplete, signal: this.#caller.signal });
     }, name);
   }
 
@@ -108,13 +108,7 @@ export class LogRestores {
   }
 
   get #catalog(): Catalog {
-    return requireCatalog(this.#with.logs());
-  }
-
-  get #restores(): RestoreCatalog {
-    const { restores } = this.#catalog;
-    if (restores === undefined) throw new ApiError('UNIMPLEMENTED', 'this catalog cannot restore logs');
-    return restores;
+    return this.#with.logs.catalog;
   }
 }
 

@@ -92,7 +92,6 @@ async function grow(
   const { partitioned: found } = await partitionsOf(context, name);
   permissions.requireAll('admin', { name, count: Math.max(count, found.count) });
   if (id !== undefined && id !== found.id) throw createdAgain(name);
-  if (catalog.partitioned.grow === undefined) throw new ApiError('UNIMPLEMENTED', 'this catalog cannot add partitions');
   return await catalog.partitioned.grow(found.id, wanted, { signal: caller.signal });
 }
 

@@ -62,7 +62,7 @@ export class Session {
 
   /** What names stand for: plain logs, partitioned logs and `default`. */
   get names(): NameResolver {
-    return new NameResolver(this.permissions, this.#with.logs);
+    return new NameResolver(this.permissions, this.#with.logs.catalog);
   }
 
   /** Creates, describes, lists, changes, trims, compacts and deletes logs. */
@@ -118,7 +118,7 @@ export class Session {
    */
   async leaderOf(log?: string, termMin?: number): Promise<LogLocation> {
     if (log !== undefined && !this.#caller.mayUse(requireLogName(log), locatingActions)) {
-      await refusePartitioned(log, this.#caller, () => this.#with.logs()?.catalog);
+      await refusePartitioned(log, this.#caller, this.#with.logs.catalog);
     }
     const name = log === undefined ? defaultLog : this.permissions.requireUser(log);
     return await this.#with.leaders.find(name, this.#caller, termMin);

@@ -9,7 +9,7 @@ it('trims inside a batch only on request', async () => {
     trim: async (before: number, { isExact }: TrimOptions) => (isExact ? before : 0),
   };
   const logs = { catalog: { find: async () => ({ log, replicas: [] }) }, replicas: { replicaOf: async () => replica } };
-  const session = brokerWith({ logs: () => logs }).session(caller);
+  const session = brokerWith({ logs }).session(caller);
   expect([
     await session.logs.trim({ log: 'tea' }, 50, { isExact: true }),
     await session.logs.trim({ log: 'tea' }, 50),

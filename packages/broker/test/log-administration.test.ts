@@ -7,7 +7,7 @@ async function withOrders() {
   const system = await TestSystem.open('orders');
   const { catalog, clock } = system;
   await system.result(catalog.partitioned.open('orders', { count: 3 }));
-  const broker = brokerWith({ logs: () => ({ catalog }), clock, createsLogs: true });
+  const broker = brokerWith({ logs: { catalog }, clock, createsLogs: true });
   const sessionFor = (names: RegExp) => broker.session({ ...caller, mayUse: (log) => names.test(log) });
   return { system, sessionFor };
 }
@@ -85,7 +85,7 @@ test('resolves names of every kind, and hides them from a stranger', async () =>
     expect([denial.code, denial.metadata]).toEqual(['PERMISSION_DENIED', { log: `${name}/0` }]);
   }
   expect(await system.result(hidden.topLevel())).toEqual([]);
-  expect(await brokerWith({}).session(caller).names.find('default')).toMatchObject({ logs: ['default'] });
+  expect(await system.result(sessionFor(/./).names.find('default'))).toMatchObject({ logs: ['default'] });
 });
 
 test.each(['plain', 'orders'])('updates and removes "%s", but no other log with its name', async (name) => {

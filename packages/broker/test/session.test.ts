@@ -9,6 +9,8 @@ import { expect, it } from 'vitest';
 import { withAddress } from '../src/index.js';
 import { brokerWith, caller, readAll } from './test-broker.js';
 
+const unusedLogs = { catalog: new Proxy({}, { get: () => expect.unreachable() }) };
+
 const leading = { member: { isLeader: true }, proposeAppends() {} };
 
 it('refuses to open a producer of a consumer group without the permission `join`', async () => {
@@ -25,7 +27,7 @@ it('checks the permission before the lookup, and audits each denial', async () =
     if (isRequired) audited.push(...actions);
     return false;
   };
-  const session = brokerWith({ logs: () => expect.unreachable() }).session({ ...caller, mayUse });
+  const session = brokerWith({ logs: unusedLogs }).session({ ...caller, mayUse });
   const { logs, streams } = session;
   const [log, bytes] = ['secret', Buffer.alloc(0)];
   const calls = {
@@ -62,17 +64,18 @@ it('hands an append to `default` to its replica in the same turn, without a copy
   const batches: Buffer[] = [];
   const main = { ...leading, append: async (batch: Buffer) => batches.push(batch) };
   const batch = encodeBatch([{ value: Buffer.from('tea') }]);
-  const broker = brokerWith({ main, logs: () => expect.unreachable() });
+  const broker = brokerWith({ main, logs: unusedLogs });
   void broker.session(caller).append({ log: '', elsewhere: 'redirect' }, batch);
   await nextTurn();
   expect(batches[0]).toBe(batch);
 });
 
-it('names the leader of `default` while a node accepts no calls that are passed on', async () => {
+it('names the leader of `default` to a client that asks for a redirect', async () => {
   const leader = 'n2@disk';
   const append = () => Promise.reject(new ReplicatedLogError('not-leader', 'it follows', { leader }));
   const session = brokerWith({ main: { append, member: { self: 'n1@disk', leader } } }).session(caller);
-  const error = await session.appendValue({ log: '' }, Buffer.from('tea')).catch((cause: unknown) => cause);
+  const call = { log: '', elsewhere: 'redirect' } as const;
+  const error = await session.appendValue(call, Buffer.from('tea')).catch((cause: unknown) => cause);
   expect(withAddress(error, (id) => `${id}:1`)).toMatchObject({ leader: { id: 'n2', address: 'n2:1' } });
   expect(withAddress(error, () => undefined)).toMatchObject({ code: 'NO_LEADER' });
 });
@@ -82,7 +85,7 @@ it('a read that follows the empty, deleted source of a fork waits', async () => 
   const find = async (_name: string, options: { hasForksOnly?: boolean } = {}) =>
     options.hasForksOnly ? { log, replicas: [] } : undefined;
   const left = new AbortController();
-  const logs = () => ({ catalog: { find }, changes: { next: async () => left.abort(new Error('waited')) } });
+  const logs = { catalog: { find }, changes: { next: async () => left.abort(new Error('waited')) } };
   const session = brokerWith({ logs }).session({ ...caller, signal: left.signal });
   const slices = session.read({ log: 'chat' }, { from: 'start', hasForksOnly: true, follow: true });
   const seen: unknown[] = [];
@@ -92,7 +95,7 @@ it('a read that follows the empty, deleted source of a fork waits', async () => 
 it('forks only a source that the caller may consume', async () => {
   const catalog = new MemoryCatalog(['n2']);
   const mayUse = (log: string) => log !== 'secret';
-  const { streams } = brokerWith({ logs: () => ({ catalog }) }).session({ ...caller, mayUse });
+  const { streams } = brokerWith({ logs: { catalog } }).session({ ...caller, mayUse });
   const forkOf = (source: string) => {
     const fork = { source, offset: 0, asked: { offset: 0, subOffset: 0 } };
     return streams.create('mine', { contentType: 'text/plain', fork }, {}, () => {});
@@ -106,7 +109,7 @@ it('denies a stream with the dead letters of a denied log before a record is rea
   const catalog = new MemoryCatalog(['n2']);
   const letters = await catalog.openDeadLetters((await catalog.create('orders', {})).id);
   const security = { authorizer: { isDenied: () => true, isAllowed: () => false } };
-  const { streams } = brokerWith({ security, logs: () => ({ catalog }) }).session(caller);
+  const { streams } = brokerWith({ security, logs: { catalog } }).session(caller);
   await expect(streams.hasDeadLetters(letters)).rejects.toMatchObject({ code: 'PERMISSION_DENIED' });
 });
 
@@ -124,7 +127,7 @@ it.each([
   };
   const credentials = ChannelCredentials.createInsecure();
   const forwarding = new Forwarding({ addressOf: () => 'n2', newChannel, credentials, clock: new SimulatedClock() });
-  const logs = () => ({ catalog, replicas: { replicaOf: async () => undefined } });
+  const logs = { catalog, replicas: { replicaOf: async () => undefined } };
   const session = brokerWith({ forwarding, logs }).session(caller);
   for (let count = 0; count < 1001; count += 1) {
     for await (const _slice of session.read({ log: 'orders' }, { from: 'start' })) if (leavesEarly) break;

@@ -1,4 +1,6 @@
 import { featuresOf, peerProtocol } from '@commitlog/api/peer';
+import { LogChanges } from '@commitlog/catalog/internal';
+import { MemoryCatalog } from '@commitlog/catalog/test/records/memory-catalog.js';
 import { type Clock, type Timer, Wakeup } from '@commitlog/runtime';
 import { SeededRandom, SimulatedClock } from '@commitlog/simulation';
 import { Broker, type BrokerComponents, type Caller, type Slice } from '../src/index.js';
@@ -35,7 +37,7 @@ export function brokerWith(parts: Partial<Record<keyof BrokerComponents, unknown
     isStopping: () => false,
     reportUse: async () => {},
     features: featuresOf(() => peerProtocol.max),
-    logs: () => undefined,
+    logs: { catalog: new MemoryCatalog([]), changes: new LogChanges({ clock }) },
     ...parts,
   } as BrokerComponents);
 }

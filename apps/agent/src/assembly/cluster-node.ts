@@ -491,7 +491,7 @@ export class ClusterNode implements ClientServices {
     const { security, metrics, clock, random, logger } = this.#with;
     return new Broker({
       ...{ self: identity.nodeId, main: log, features, forwarding, security, wakeup, clock, random, logger },
-      logs: () => this.#namedLogs,
+      logs: this.logs,
       catalogReplica: () => system.opened!.member,
       liveness,
       isStopping: () => this.#departure.hasBegun,
@@ -545,12 +545,11 @@ export class ClusterNode implements ClientServices {
   }
 
   #clientServicesComponents(): ClientServicesComponents {
-    const { identity, log, system, features, gossip, gossipKeys, upgrade, forwarding, wakeup } = this.#parts;
+    const { identity, log, system, gossip, gossipKeys, upgrade, forwarding, wakeup } = this.#parts;
     const { version, tokens, metrics, clock, random } = this.#with;
     const { logs, broker, followers, inSync, batchBytesMax } = this;
     const { coordinator, deadLetters, jobs, transactions, atomicAppends } = this.#nodeGroups;
     const { clusterId, nodeId } = identity;
-    const namedLogs = () => this.#namedLogs;
     return {
       ...{ broker, clusterId, gossip, followers, batchBytesMax, tokens, clock },
       observeAppend: metrics.observeAppend,
@@ -562,7 +561,7 @@ export class ClusterNode implements ClientServices {
       sizes: this.#sizes,
       quotas: quotaHandlers({
         self: nodeId,
-        logs: namedLogs,
+        logs,
         rates: broker.rates,
         peers: () => this.#peers,
         forwarding,
@@ -572,7 +571,6 @@ export class ClusterNode implements ClientServices {
       groups: {
         ...{ self: nodeId, coordinator, deadLetters, jobs, transactions, atomicAppends, forwarding },
         system: () => system.opened,
-        logs: () => (features.has('requests') ? logs : undefined),
       },
       admin: {
         ...{ clusterId, nodeId, version, log, inSync, gossipKeys, upgrade, wakeup, clock },
@@ -582,7 +580,7 @@ export class ClusterNode implements ClientServices {
         disk: this.disk.forecast,
         statusOf: (node, context) => this.statusOf(node, context),
         system: () => system.opened,
-        logs: namedLogs,
+        logs,
       },
     };
   }
@@ -626,11 +624,6 @@ export class ClusterNode implements ClientServices {
       onQuarantined: (node) => quarantine.generations.noteQuarantined(node),
       remove: (node, signal) => this.#remove(node, signal),
     });
-  }
-
-  /** `undefined` until all nodes know the logs besides `default`. */
-  get #namedLogs(): NodeLogs | undefined {
-    return this.features.has('system') ? this.logs : undefined;
   }
 
   /** The other nodes that may answer. */

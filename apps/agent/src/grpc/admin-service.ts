@@ -9,7 +9,7 @@ import {
   requireLogName,
 } from '@commitlog/api';
 import { type Broker, withAddress } from '@commitlog/broker';
-import { needsUpgrade, toApiError, withCatalog } from '@commitlog/broker/internal';
+import { toApiError, withCatalog } from '@commitlog/broker/internal';
 import {
   decodeClusterState,
   type GossipKeys,
@@ -69,7 +69,7 @@ export class AdminService implements Handlers<Definition> {
     const space = await disk.lookAhead();
     return {
       ...ownStatus(this.#with),
-      ledLogs: this.#with.logs()?.replicas.ledCount,
+      ledLogs: this.#with.logs.replicas.ledCount,
       ...(space && { diskUsedBytes: BigInt(space.usedBytes), diskFreeBytes: BigInt(space.freeBytes) }),
     };
   }
@@ -84,9 +84,9 @@ export class AdminService implements Handlers<Definition> {
   async addMember({ nodeId }: adminV1.AddMemberRequest, { signal }: CallContext): Promise<adminV1.AddMemberResponse> {
     const { removals, logs } = this.#with;
     await this.#asLeader(async () => {
-      const records = logs()?.nodeRecords;
+      const records = logs.nodeRecords;
       // A node that was drained before its removal can store logs again.
-      if (removals.removed.has(nodeId) && records?.draining.has(nodeId)) {
+      if (removals.removed.has(nodeId) && records.draining.has(nodeId)) {
         await withCatalog(() => records.setDraining(nodeId, false, signal));
       }
       await removals.add(requireNode(nodeId));
@@ -111,7 +111,7 @@ export class AdminService implements Handlers<Definition> {
   async #onlyCopiesOn(node: string): Promise<readonly string[] | 'unknown'> {
     const { log, logs } = this.#with;
     try {
-      return (await logs()?.onlyCopiesOn(node)) ?? [];
+      return await logs.onlyCopiesOn(node);
     } catch {
       // A new cluster has no catalog yet, and so no logs in it.
       return decodeClusterState(log.metadata)?.system === undefined ? [] : 'unknown';
@@ -120,8 +120,8 @@ export class AdminService implements Handlers<Definition> {
 
   /** Number of logs that a removed node has not left, the catalog included. */
   async #logsLeft(node: string): Promise<number | undefined> {
-    const [logs, system] = [this.#with.logs(), this.#with.system()];
-    const progress = await logs?.drainProgress(node).catch(() => undefined);
+    const system = this.#with.system();
+    const progress = await this.#with.logs.drainProgress(node).catch(() => undefined);
     if (progress === undefined || system === undefined) return undefined;
     return progress.logsLeft + (mayVote(node, system) ? 1 : 0);
   }
@@ -130,9 +130,7 @@ export class AdminService implements Handlers<Definition> {
     { nodeId, cancel, isDryRun }: adminV1.DrainNodeRequest,
     { signal }: CallContext,
   ): Promise<adminV1.DrainNodeResponse> {
-    const { view, removals, logs: logsOf } = this.#with;
-    const logs = logsOf();
-    if (logs === undefined) throw needsUpgrade('drained nodes');
+    const { view, removals, logs } = this.#with;
     if (!view.nodes().includes(requireNode(nodeId)) || removals.removed.has(nodeId)) {
       const message = `there is no node "${nodeId}" in this cluster: \`commitlog cluster members\` lists them`;
       throw new ApiError('MEMBER_NOT_FOUND', message, { metadata: { node: nodeId } });
@@ -154,10 +152,10 @@ export class AdminService implements Handlers<Definition> {
     const sync = await inSync.current(
       Number.isFinite(leftMs) ? Math.min(Math.ceil(leftMs / 4), reportMsMax) : undefined,
     );
-    const health = await withCatalog(async () => await logs()?.health(sync));
+    const health = await withCatalog(() => logs.health(sync));
     return adminV1.GetLogsHealthResponse.fromPartial({
       ...health,
-      examples: [...(health?.examples ?? [])],
+      examples: [...health.examples],
       outOfSync: { nodeIds: [...sync.outOfSync] },
     });
   }

@@ -7,7 +7,7 @@ import {
   type ServiceClient,
 } from '@commitlog/api';
 import { type Broker, withAddress } from '@commitlog/broker';
-import { needsUpgrade, toStoreError } from '@commitlog/broker/internal';
+import { toStoreError } from '@commitlog/broker/internal';
 import type { Forwarding } from '@commitlog/cluster';
 import { askNode, type Group } from '@commitlog/cluster/internal';
 import type { DeadLetters, GroupCoordinator } from '@commitlog/groups';
@@ -31,8 +31,6 @@ export interface GroupsServiceComponents {
   readonly self: string;
   /** The group `system`, once this node has opened it. */
   readonly system: () => Group | undefined;
-  /** `undefined` until every node knows consumer groups. */
-  readonly logs: () => object | undefined;
   readonly broker: Pick<Broker, 'throttle'>;
   readonly coordinator: GroupCoordinator;
   readonly deadLetters: DeadLetters;
@@ -50,12 +48,10 @@ const retryAfterMs = 100;
  * store is there. The other nodes pass calls on to it. It also checks the permissions.
  */
 export function groupsService(components: GroupsServiceComponents): Handlers<Definition> {
-  const { self, system, logs, broker, coordinator, deadLetters, jobs, transactions, forwarding, addressOf } =
-    components;
+  const { self, system, broker, coordinator, deadLetters, jobs, transactions, forwarding, addressOf } = components;
 
-  /** The node that leads the system group, if known. @throws ApiError `FAILED_PRECONDITION` */
+  /** The node that leads the system group, if known. */
   function leadingNode(): string | undefined {
-    if (logs() === undefined) throw needsUpgrade('consumer groups');
     // A new node opens the group a moment after it begins to serve. Until then, others answer.
     const leader = system()?.member.leader ?? null;
     return leader === null ? undefined : nodeOf(leader);

@@ -1,7 +1,7 @@
 import { ApiError, type CallContext, type Handlers, type logsV1, requireInteger } from '@commitlog/api';
 import { inspectionV1 } from '@commitlog/api/peer';
 import type { Broker, NodeLogs } from '@commitlog/broker';
-import { needsUpgrade, withCatalog } from '@commitlog/broker/internal';
+import { withCatalog } from '@commitlog/broker/internal';
 import type { Forwarding } from '@commitlog/cluster';
 import { askNode } from '@commitlog/cluster/internal';
 
@@ -10,8 +10,7 @@ export type QuotaHandlers = Pick<Handlers<typeof logsV1.LogsDefinition>, 'setQuo
 export interface QuotaHandlersComponents {
   /** The id of this node. */
   readonly self: string;
-  /** `undefined` until the cluster has a catalog. */
-  readonly logs: () => Pick<NodeLogs, 'quotas' | 'logsMatching'> | undefined;
+  readonly logs: Pick<NodeLogs, 'quotas' | 'logsMatching'>;
   readonly rates: Pick<Broker['rates'], 'throttled'>;
   /** The other nodes that are up. */
   readonly peers: () => readonly string[];
@@ -25,13 +24,8 @@ const timeoutMs = 1000;
 
 /** The methods of `log.v1.Logs` for quotas. The server has checked the permission. */
 export function quotaHandlers(components: QuotaHandlersComponents): QuotaHandlers {
-  const requireLogs = (): NonNullable<ReturnType<QuotaHandlersComponents['logs']>> => {
-    const logs = components.logs();
-    if (logs === undefined) throw needsUpgrade('quotas');
-    return logs;
-  };
+  const { logs } = components;
   const quotasOf = async ({ signal }: CallContext): Promise<logsV1.Quota[]> => {
-    const logs = requireLogs();
     const quotas: logsV1.Quota[] = [];
     for (const { kind, name, limit } of await logs.quotas.list({ signal })) {
       quotas.push({
@@ -46,7 +40,7 @@ export function quotaHandlers(components: QuotaHandlersComponents): QuotaHandler
   return {
     async setQuota({ kind, name, limit }, { signal }) {
       const quota = { kind, name, limit: requireInteger('limit', limit) };
-      await withCatalog(() => requireLogs().quotas.set(quota, { signal }));
+      await withCatalog(() => logs.quotas.set(quota, { signal }));
       return {};
     },
 
@@ -63,7 +57,7 @@ export function quotaHandlers(components: QuotaHandlersComponents): QuotaHandler
     },
 
     async deleteQuota({ kind, name }, { signal }) {
-      return { existed: await withCatalog(() => requireLogs().quotas.delete({ kind, name }, { signal })) };
+      return { existed: await withCatalog(() => logs.quotas.delete({ kind, name }, { signal })) };
     },
   };
 }

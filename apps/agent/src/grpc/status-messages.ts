@@ -20,8 +20,8 @@ export interface StatusComponents {
   readonly log: ServedLog;
   /** The group `system`, once this node has opened it. */
   readonly system: () => Group | undefined;
-  /** The logs besides `default`; `undefined` until every node knows them. */
-  readonly logs: () => NodeLogs | undefined;
+  /** The logs besides `default`. */
+  readonly logs: NodeLogs;
   readonly view: ClusterView;
   readonly removals: Removals;
   readonly upgrade: ProtocolUpgrade;
@@ -65,7 +65,7 @@ export function ownStatus(components: StatusComponents): adminV1.GetClusterStatu
     store: storeStatus(system(), view),
     checksReplication: true,
     isCatchingUp: !catchUp.isDone,
-    unavailableReplicas: logs()?.replicas.unavailable ?? 0,
+    unavailableReplicas: logs.replicas.unavailable,
     alarms: alarms.current.map(({ kind, message, isWarning = false }) => ({ kind, message, isWarning })),
   };
 }
@@ -93,7 +93,7 @@ export function describeMembers(node: string, { log, logs, view, removals }: Sta
     nodeId: node,
     address: view.addressOf(node) ?? '',
     health: gossiped === undefined ? Health.UNSPECIFIED : healthOf[gossiped.status],
-    zone: logs()?.nodeRecords.zones.get(node),
+    zone: logs.nodeRecords.zones.get(node),
   };
   const runsOn = gossiped === undefined ? '' : storageHintOf(gossiped, 'default');
   const members = [...view.members].filter((member) => nodeOf(member) === node);

@@ -33,7 +33,7 @@ async function idleNode() {
   expect(log.member.status).toMatchObject({ role: 'leader', isAsleep: true });
   const components = {
     ...{ log, view: {}, system: () => undefined, upgrade: { heldBackBy: [] }, catchUp: { isDone: true } },
-    logs: () => undefined,
+    logs: { replicas: { unavailable: 0 } },
     alarms: { current: [] },
   } as unknown as StatusComponents;
   return { disk, pass, components, [Symbol.asyncDispose]: () => log.close().then(() => host.stop()) };

@@ -38,7 +38,7 @@ function brokerOf(...entries: CatalogEntry[]) {
     find: async (name: string) => entries.find(({ log }) => log.name === name),
     findDeadLetters: async (id: string) => entries.flatMap(({ log }) => (log.deadLettersOf === id ? log : [])),
   };
-  return brokerWith({ logs: () => ({ catalog }) });
+  return brokerWith({ logs: { catalog } });
 }
 
 function sessionWith(logs: object, entries = [entry], mayUse = caller.mayUse) {

@@ -35,7 +35,7 @@ class Partitions {
     };
     const settings = this.isArchived ? { archive: {} } : {};
     const catalog = { partitioned, find: async (id: string) => ({ log: { id, settings, partition: { of: 'a' } } }) };
-    const { names, permissions } = brokerWith({ logs: () => ({ catalog }) }).session(caller);
+    const { names, permissions } = brokerWith({ logs: { catalog } }).session(caller);
     const after = (_ms: number, run: () => void) => {
       this.#nowMs += 700;
       this.onStep();

@@ -33,7 +33,7 @@ class Customers {
   async values(key = '', limit = '9') {
     const partitioned = { find: async () => ({ id: 'a', name: 'c', count: 2, settings: { compaction: {} } }) };
     const catalog = { partitioned, find: async (id: string) => ({ log: { id, partition: { of: 'a' } } }) };
-    const { names, permissions } = brokerWith({ logs: () => ({ catalog }) }).session(caller);
+    const { names, permissions } = brokerWith({ logs: { catalog } }).session(caller);
     const after = (_ms: number, run: () => void) => {
       this.onStep();
       queueMicrotask(run);

@@ -18,7 +18,7 @@ function membersSeen(configuration: { voters: string[]; learners: string[] }, di
     log: { member: { status } },
     view: { members, gossip: () => gossip, addressOf: () => '10.0.0.1:7654' },
     removals: { removed: new Set() },
-    logs: () => undefined,
+    logs: { nodeRecords: { zones: new Map() } },
   } as unknown as AdminServiceComponents);
   const { members: listed } = service.listMembers();
   return listed.map(({ nodeId, storageId, role, health, isDataLost }) => [nodeId, storageId, role, health, isDataLost]);
@@ -46,7 +46,7 @@ it.each([
     log: { member: { isLeader: true }, metadata },
     removals: { remove, removed: new Set() },
     inSync: { requireDispensable() {} },
-    logs: () => ({ onlyCopiesOn: fail, drainProgress: fail }),
+    logs: { onlyCopiesOn: fail, drainProgress: fail },
     system: () => undefined,
   } as unknown as AdminServiceComponents);
   await service.removeMember({ nodeId: 'n3', force }, {} as CallContext);

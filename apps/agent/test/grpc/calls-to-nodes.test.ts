@@ -62,7 +62,7 @@ const sizes: Ask = (forwarding) =>
   ]);
 
 const quotas: Ask = (forwarding) => {
-  const logs = () => ({ quotas: { list: async () => [{ kind: 'produce', name: 'alice', limit: 1 }] } });
+  const logs = { quotas: { list: async () => [{ kind: 'produce', name: 'alice', limit: 1 }] } };
   const components = { self: 'n1', logs, rates: { throttled: () => [] }, peers: () => ['n2'], forwarding };
   return quotaHandlers(components as never).listQuotas({}, alice);
 };
@@ -105,7 +105,7 @@ test.for([
   'listTransactions',
   'abortTransaction',
 ] as const)("%s reaches the coordinator with the client's name and deadline", async (method) => {
-  const follower = { self: 'n1', system: () => ({ member: { leader: 'n2@disk' } }), logs: () => ({}) };
+  const follower = { self: 'n1', system: () => ({ member: { leader: 'n2@disk' } }) };
   const sent = await sentBy((forwarding) =>
     groupsService({ ...follower, forwarding } as never)[method](request, alice),
   );

@@ -10,7 +10,7 @@ async function withLetters() {
   const catalog = new MemoryCatalog(['n2']);
   const { id: logId, name: log } = await catalog.openDeadLetters((await catalog.create('orders', {})).id);
   await catalog.activate(logId);
-  const logs = () => ({ catalog, replicas: { replicaOf: async () => undefined } });
+  const logs = { catalog, replicas: { replicaOf: async () => undefined } };
   return { catalog, logs, call: { log, logId } };
 }
 

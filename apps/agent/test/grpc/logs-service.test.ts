@@ -19,7 +19,7 @@ function contextOf(mayUse: CallContext['mayUse'] = () => true): CallContext {
 }
 
 function serviceWith(catalog: Catalog = new MemoryCatalog(['n1'])) {
-  const broker = brokerWith({ logs: () => ({ catalog }) });
+  const broker = brokerWith({ logs: { catalog } });
   const quotas = {} as never;
   return logsService({ broker, tokens, addressOf, sizes, quotas, clock, rewindRestored: async () => {} });
 }

@@ -71,7 +71,7 @@ async function startRead(kind: 'read' | 'follow', replicaOf?: (clock: SimulatedC
   const clock = new SimulatedClock();
   const silent = new Set<string>();
   const isSilent = vi.fn<(node: string) => boolean>((node) => silent.has(node));
-  const logs = () => ({ catalog, replicas: { replicaOf: async () => replicaOf?.(clock) } });
+  const logs = { catalog, replicas: { replicaOf: async () => replicaOf?.(clock) } };
   const client = new AbortController();
   const liveness = livenessWith(isSilent);
   const session = brokerWith({ forwarding, clock, logs, liveness }).session({ ...caller, signal: client.signal });

@@ -62,7 +62,7 @@ class Front {
     const features = featuresOf(() => peerProtocol.max);
     const broker = brokerWith({
       ...{ self: name, main: log, forwarding, clock, random, features, createsLogs },
-      logs: () => ({
+      logs: {
         catalog,
         replicas: {
           replicaOf: async () => (isStoring ? log : undefined),
@@ -71,7 +71,7 @@ class Front {
         changes: {
           next: (_log: string, _timeoutMs: number, signal: AbortSignal) => new Wakeup({ clock }).next(20, signal),
         },
-      }),
+      },
     });
     const unused = () => Promise.reject(new Error('these tests set no quotas'));
     const services = clientServices(addressOf, {

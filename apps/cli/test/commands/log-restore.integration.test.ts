@@ -294,7 +294,7 @@ it('leaves a deleted log alone, refuses other records, and purges an abandoned r
   expect((await run(`${advice} --yes`)).out).toContain('purged 1 deleted log');
   expect((await client.logs.undelete('jobs')).id).toBe(id);
   await client.logs.delete('jobs');
-  const restores = agent.node.logs.catalog.restores!;
+  const restores = agent.node.logs.catalog.restores;
   const [begin, finish] = [vi.spyOn(restores, 'begin'), vi.spyOn(restores, 'finish')];
   expect(await run('log restore jobs --from second --force')).toMatchObject({ status: 0 });
   expect([begin.mock.calls[0]![0].isForced, finish.mock.calls[0]![1].isForced]).toEqual([true, true]);

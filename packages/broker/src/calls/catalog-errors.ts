@@ -1,6 +1,4 @@
-import { ApiError, type ApiErrorCode, defaultLog } from '@commitlog/api';
-import { upgradeAdvice } from '@commitlog/api/peer';
-import type { Catalog } from '@commitlog/catalog';
+import { ApiError, type ApiErrorCode } from '@commitlog/api';
 import { CatalogError, type CatalogErrorCode } from '@commitlog/catalog';
 import { KvError, type KvErrorCode } from '@commitlog/kv';
 
@@ -57,11 +55,4 @@ export function toStoreError(error: unknown, what: string): unknown {
   const code = error instanceof KvError ? storeCodes[error.code] : undefined;
   if (code === undefined) return error;
   return new ApiError(code, `${what} is not available: ${(error as KvError).message}`, { cause: error });
-}
-
-/** @param logs `undefined` until every node knows more than one log */
-export function requireCatalog(logs: { readonly catalog: Catalog } | undefined): Catalog {
-  if (logs !== undefined) return logs.catalog;
-  const message = `this cluster has only the log "${defaultLog}" until its upgrade is finished: ${upgradeAdvice}`;
-  throw new ApiError('FAILED_PRECONDITION', message);
 }

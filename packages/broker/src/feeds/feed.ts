@@ -26,7 +26,7 @@ export interface FeedComponents {
   readonly caller: Caller;
   readonly permissions: Permissions;
   readonly names: NameResolver;
-  readonly logs: () => Pick<Logs, 'catalog'> | undefined;
+  readonly logs: Pick<Logs, 'catalog'>;
   readonly reader: Pick<LogReader, 'read' | 'bounds'>;
   readonly uses: Pick<StreamUses, 'hold'>;
   readonly clock: Clock;
@@ -176,7 +176,7 @@ class Feed {
   /** Also checks the permissions. */
   async #findLogs(freshness: Freshness): Promise<void> {
     const { names, permissions, followed, caller } = this.#with;
-    const catalog = this.#with.logs()?.catalog;
+    const { catalog } = this.#with.logs;
     const named = await names.find(this.#name, freshness);
     permissions.requireAll('consume', named ?? { name: this.#name });
     const logs: CatalogLog[] = [];
@@ -185,7 +185,7 @@ class Feed {
       if (entry === undefined) throw await missingLog(name, caller, catalog);
       logs.push(entry.log);
     }
-    if (catalog !== undefined) await permissions.requireSourceOf(logs[0]!, catalog);
+    await permissions.requireSourceOf(logs[0]!, catalog);
     if (this.#logs.some(({ id }, at) => id !== logs[at]?.id)) throw createdAgain(this.#name);
     const added = logs.length - this.#logs.length;
     if (followed.partitions + added > followedMax) {

@@ -22,7 +22,7 @@ export interface LogReaderComponents extends RepeatComponents {
   /** The id of this node. */
   readonly self: string;
   readonly router: LogRouter;
-  readonly logs: () => Pick<Logs, 'catalog' | 'changes' | 'isFullFollower'> | undefined;
+  readonly logs: Pick<Logs, 'catalog' | 'changes' | 'isFullFollower'>;
   /** This node's replica of the catalog. Called only after a log was found there. */
   readonly catalogReplica: () => Replica;
   /** For the denials that dead letters have from their source. Default: `insecure`. */
@@ -49,7 +49,7 @@ export class LogReader {
   /** The first offset of a log, if an open replica on this node serves its reads. */
   localStartOf({ log, logId }: Call): number | undefined {
     const { router, logs } = this.#with;
-    if (logs()?.isFullFollower) return undefined;
+    if (logs.isFullFollower) return undefined;
     return (router.known(log) ?? router.locateAtOnce(log, { logId }))?.replica?.firstOffset;
   }
 
@@ -80,7 +80,7 @@ export class LogReader {
     const found = await router.locateForRead(call.log, caller, { ...call, hasForksOnly });
     const { log } = found;
     const mayBeDenied = security !== 'insecure' && mayHaveDeadLetters(log);
-    const deadLetterSource = mayBeDenied ? await deadLetterSourceOf(log, logs()!.catalog) : undefined;
+    const deadLetterSource = mayBeDenied ? await deadLetterSourceOf(log, logs.catalog) : undefined;
     const requireVisible = (slice?: Slice): void => {
       if (deadLetterSource !== undefined) requireSource(security, caller.principal, log.name, deadLetterSource);
       // A client that does not expect gaps would report one as damage, perhaps days later.
@@ -180,7 +180,7 @@ export class LogReader {
     const own: ReadOptions = { ...options, scope: 'stored', acceptsGaps: false };
     const scope = new ReadScope(caller.signal, router.names.watch(log));
     const forkRead = new ForkRead(log, own, {
-      logOf: async (id) => (await withCatalog(() => logs()!.catalog.findById(id)))?.log,
+      logOf: async (id) => (await withCatalog(() => logs.catalog.findById(id)))?.log,
       readOwn: (call, part) => this.#read(call, part, { ...caller, signal: scope.signal }),
     });
     let from: ReadFrom;

@@ -17,7 +17,7 @@ import type { StreamUses } from './stream-uses.js';
 
 export interface AdmissionComponents extends EventSources, MisplacedKeysComponents {
   readonly placements: Pick<PlacementChecks, 'noteWrite'>;
-  readonly logs: () => Logs | undefined;
+  readonly logs: Logs;
   readonly router: LogRouter;
   readonly uses: Pick<StreamUses, 'use'>;
 }
@@ -55,7 +55,7 @@ export class Admission {
     if (found === undefined || !isSettled(found)) return undefined;
     const appender = router.appenderAt(found, caller, wanted);
     if (appender.replica === undefined) return appender;
-    const isInDoubt = doubtAbout(appender, logs()?.isCatchingUp) !== undefined || this.#movedKeys.isWaiting(appender);
+    const isInDoubt = doubtAbout(appender, logs.isCatchingUp) !== undefined || this.#movedKeys.isWaiting(appender);
     return isInDoubt ? undefined : appender;
   }
 
@@ -70,7 +70,7 @@ export class Admission {
     const known = this.knownAppender(name, caller, wanted);
     if (known !== undefined) return known;
     try {
-      const isCatchingUp = logs()?.isCatchingUp === true;
+      const isCatchingUp = logs.isCatchingUp === true;
       const located = await router.locateForAppend(name, caller, wanted);
       const lookup = { locateAgain: () => router.locate(name, caller, wanted), onWait, signal: caller.signal };
       const found = await settled(located, lookup, this.#with);

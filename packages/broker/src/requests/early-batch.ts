@@ -16,7 +16,7 @@ export interface EarlyBatchInit {
 }
 
 export interface EarlyBatchComponents {
-  readonly logs: () => Logs | undefined;
+  readonly logs: Logs;
   readonly clock: Clock;
 }
 
@@ -82,9 +82,9 @@ export class EarlyBatch {
   /** Whether a deleted log has the same name. */
   async #wasDeleted(): Promise<boolean> {
     const { log } = this.#init;
-    const listed = this.#with.logs()?.catalog.list({ prefix: log, isDeleted: true, limit: 1 });
+    const listed = this.#with.logs.catalog.list({ prefix: log, isDeleted: true, limit: 1 });
     // Without the catalog, the longer wait is the safe one.
-    const page = await listed?.catch(() => undefined);
+    const page = await listed.catch(() => undefined);
     return page?.logs[0]?.name === log;
   }
 }

@@ -7,7 +7,7 @@ import { withCatalog } from '../calls/catalog-errors.js';
 import type { LocalAppender, Logs } from '../routing/routes.js';
 
 export interface MovedKeysComponents {
-  readonly logs: () => Pick<Logs, 'catalog'> | undefined;
+  readonly logs: Pick<Logs, 'catalog'>;
 }
 
 /**
@@ -31,7 +31,7 @@ export class MovedKeys {
   }
 
   async refresh({ log, replica }: LocalAppender): Promise<void> {
-    const { catalog } = this.#with.logs()!;
+    const { catalog } = this.#with.logs;
     for (const { index, generation } of ancestorsOf(log.partition!.index, log.partition!)) {
       const ancestor = await withCatalog(() => catalog.find(partitionName(partitionedNameOf(log)!, index)));
       if (ancestor !== undefined && ancestor.log.partition?.generationEnds?.[generation] === undefined) {

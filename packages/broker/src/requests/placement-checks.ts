@@ -12,7 +12,7 @@ import type { Logs } from '../routing/routes.js';
 import { findMisplaced } from './misplaced-keys.js';
 
 export interface PlacementChecksComponents extends RepeatComponents {
-  readonly logs: () => Pick<Logs, 'catalog'> | undefined;
+  readonly logs: Pick<Logs, 'catalog'>;
   readonly strayKeys: Pick<StrayKeys, 'check'>;
   readonly features: Features;
   readonly logger?: Pick<Logger, 'warn'>;
@@ -101,7 +101,7 @@ export class PlacementChecks {
   }
 
   async #decide(name: string, id: string): Promise<void> {
-    const { partitioned } = this.#with.logs()!.catalog;
+    const { partitioned } = this.#with.logs.catalog;
     const options = { signal: this.#stopped.signal };
     // This also takes an interrupted step to all partitions.
     const found = await partitioned.resolve(name, options);

@@ -54,8 +54,8 @@ abstract class RecordAppend<Result> extends RoutedAppend<Result> {
 
   override get waitsFor(): AppendPolicy['waitsFor'] {
     const findsLeader = this.wanted.elsewhere === 'redirect' || this.#isSentAway;
-    // Only the first node passes an append to a new leader. Releases with one log accept none.
-    const passesOn = this.caller.timesForwarded === 0 && this.session.components.logs() !== undefined;
+    // Only the first node passes an append to a new leader.
+    const passesOn = this.caller.timesForwarded === 0;
     return passesOn && !findsLeader ? this.policy.waitsFor : 'room';
   }
 

@@ -19,7 +19,7 @@ import type { StreamUses } from './stream-uses.js';
 export interface StreamsComponents extends Pick<LogReaderComponents, 'security'> {
   /** The id of this node. */
   readonly self: string;
-  readonly logs: () => Logs | undefined;
+  readonly logs: Logs;
   readonly router: LogRouter;
   readonly reader: LogReader;
   readonly requests: LogRequests;
@@ -74,7 +74,7 @@ export class Streams {
   async find(name: string, { isCurrent }: { readonly isCurrent: boolean }): Promise<CatalogEntry> {
     if (!isLogName(name)) throw new MissingStream(name);
     this.#permissions.requireAny(name);
-    const { catalog, isFullFollower } = this.#logs;
+    const { catalog, isFullFollower } = this.#with.logs;
     const entry = await withCatalog(async () => {
       const known = isCurrent && !isFullFollower ? undefined : await catalog.find(name);
       if (known?.log.state === 'active' && (!isCurrent || (await this.#isUnsealed(known)))) return known;
@@ -93,7 +93,7 @@ export class Streams {
     name: string,
     { isCurrent }: { readonly isCurrent: boolean },
   ): Promise<PartitionedLog | undefined> {
-    const names = new NameResolver(this.#permissions, () => this.#logs);
+    const names = new NameResolver(this.#permissions, this.#with.logs.catalog);
     const owner = await names.ownerOf(name, isCurrent ? 'confirmed' : 'known');
     return isPartitioned(owner) ? owner : undefined;
   }
@@ -117,7 +117,7 @@ export class Streams {
    * @throws ApiError `PERMISSION_DENIED` if they keep the caller from reading it
    */
   async hasDeadLetters(log: CatalogLog): Promise<boolean> {
-    return await this.#permissions.requireSourceOf(log, this.#logs.catalog);
+    return await this.#permissions.requireSourceOf(log, this.#with.logs.catalog);
   }
 
   /** Starts the time to live of a stream again. An append does that itself. */
@@ -144,7 +144,7 @@ export class Streams {
   ): Promise<{ readonly log: CatalogLog; readonly bounds: LogBounds; readonly isNew: boolean }> {
     this.#permissions.require('admin', name);
     const { self: first, requests } = this.#with;
-    const { catalog } = this.#logs;
+    const { catalog } = this.#with.logs;
     const { signal } = this.#caller;
     if (stream.fork !== undefined) await this.#requireForkable(stream.fork.source);
     const { entry, isNew } = await withCatalog(() => catalog.openStream(name, stream, { first, signal }));
@@ -181,7 +181,7 @@ export class Streams {
         `"${name}" belongs to the cluster and cannot be closed: use another stream`,
       );
     }
-    const { catalog } = this.#logs;
+    const { catalog } = this.#with.logs;
     const recent = catalog.recent(name);
     const replica = recent && this.#leaderOf(recent, request);
     let appended: Promise<RequestResult> | undefined;
@@ -209,13 +209,9 @@ export class Streams {
     return await this.#append(log, request);
   }
 
-  get #logs(): Logs {
-    return this.#with.logs()!;
-  }
-
   /** A fork shows the records of its source to everyone who may read the fork. */
   async #requireForkable(id: string): Promise<void> {
-    const source = await withCatalog(() => this.#logs.catalog.findById(id));
+    const source = await withCatalog(() => this.#with.logs.catalog.findById(id));
     if (source === undefined) throw new MissingStream(id);
     this.#permissions.require('consume', source.log.name);
   }
@@ -250,7 +246,7 @@ export class Streams {
   #leaderOf(log: CatalogLog, request: StreamRequest): ServedLog | undefined {
     // Closing cannot be undone, so it waits until the name is confirmed.
     if (request.close || isOtherType(request, log)) return undefined;
-    const replica = this.#logs.replicas.leaderOf(log);
+    const replica = this.#with.logs.replicas.leaderOf(log);
     if (replica === undefined || isSealed(log, replica.metadata) || mayLackSeal(log, replica)) return undefined;
     return !replica.isMoving && isVisible(log, replica) ? replica : undefined;
   }
@@ -262,7 +258,7 @@ export class Streams {
     const release = this.hold(log);
     try {
       // Clients of a stream often stay with one node, so it leads the log if it can.
-      if (log.state === 'created') await withCatalog(() => this.#logs.catalog.activate(log.id, self));
+      if (log.state === 'created') await withCatalog(() => this.#with.logs.catalog.activate(log.id, self));
       return await requests.append(log, request, this.#caller, leader);
     } finally {
       release();

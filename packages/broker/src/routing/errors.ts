@@ -1,5 +1,4 @@
 import { ApiError, notLeader, offsetOutOfRange } from '@commitlog/api';
-import { upgradeAdvice } from '@commitlog/api/peer';
 import { nodeOf } from '@commitlog/raft';
 import { BatchError } from '@commitlog/record';
 import { ReplicatedLogError } from '@commitlog/replicated-log';
@@ -100,12 +99,6 @@ export function withAddress<E>(error: E, addressOf: (node: string) => string | u
   const address = addressOf(id);
   if (address === undefined) return notLeader(undefined, retryAfterMs);
   return notLeader({ id, address }, (error as ApiError).retryAfterMs);
-}
-
-/** The error for a feature that some node may not know yet. */
-export function needsUpgrade(feature: string): ApiError {
-  const message = `${feature} need a finished upgrade: ${upgradeAdvice}`;
-  return new ApiError('FAILED_PRECONDITION', message);
 }
 
 /** The error for a client that cannot read a compacted log. */

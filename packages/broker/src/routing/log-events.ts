@@ -4,7 +4,7 @@ import type { Clock, Wakeup } from '@commitlog/runtime';
 import type { Logs } from './routes.js';
 
 export interface EventSources {
-  readonly logs: () => Pick<Logs, 'changes'> | undefined;
+  readonly logs: Pick<Logs, 'changes'>;
   /** Rung when a log has a new leader. */
   readonly wakeup: Wakeup;
   readonly clock: Clock;
@@ -48,8 +48,7 @@ export function watchEvents(
       notify();
     }
   };
-  const changes = logs()?.changes;
-  if (changes && logId !== undefined) void follow(() => changes.next(logId, subscriptionMs, stopped.signal));
+  if (logId !== undefined) void follow(() => logs.changes.next(logId, subscriptionMs, stopped.signal));
   if (anyLeader) void follow(() => wakeup.next(subscriptionMs, stopped.signal));
   void settled?.then(notify, notify);
   const stopReplica = replica?.watchAppends(() => {

@@ -12,8 +12,7 @@ import { missingLog, refusePartitioned, reservedName } from './missing-log.js';
 import type { Logs } from './routes.js';
 
 export interface LogLocationsComponents {
-  /** `undefined` until every node knows more than one log. */
-  readonly logs: () => Logs | undefined;
+  readonly logs: Logs;
   readonly router: Pick<LogRouter, 'wouldCreate' | 'appendError'>;
   readonly clock: Clock;
 }
@@ -42,9 +41,7 @@ export async function locateLogs(
   { isForAppend }: { readonly isForAppend: boolean },
   components: LogLocationsComponents,
 ): Promise<readonly (LogLocation | ApiError)[]> {
-  const logs = components.logs();
-  if (logs === undefined) throw new ApiError('UNIMPLEMENTED', 'a node runs a release that has only one log');
-  const search = new Search(logs, caller, isForAppend, components);
+  const search = new Search(components.logs, caller, isForAppend, components);
   const locations: Promise<LogLocation | ApiError>[] = [];
   const pace = new Pace({ clock: components.clock }, logsPerTurn);
   for (const name of names) {
@@ -84,7 +81,7 @@ class Search {
     const isForAppend = this.#isForAppend;
     const { mayUse } = this.#caller;
     if (!mayUse(name, locatingActions) && (isForAppend || !(await this.#isOfUsableLog(name)))) {
-      await refusePartitioned(name, this.#caller, () => this.#logs.catalog);
+      await refusePartitioned(name, this.#caller, this.#logs.catalog);
       new Permissions(this.#caller).requireUser(name, isForAppend ? 'produce' : 'consume');
     }
     const entry = await this.#find(name);

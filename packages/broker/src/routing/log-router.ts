@@ -18,8 +18,7 @@ import type { Answers, Appender, LocalAppender, LocatedLog, Logs, Target, Wanted
 export interface LogRouterComponents {
   /** The id of this node. */
   readonly self: string;
-  /** `undefined` until every node knows more than one log. */
-  readonly logs: () => Logs | undefined;
+  readonly logs: Logs;
   readonly forwarding: Pick<Forwarding, 'open'>;
   /** The log `default`, which every node stores. */
   readonly main: ServedLog;
@@ -67,9 +66,7 @@ export class LogRouter {
     const known = this.known(name);
     // A follower refuses the append, and names the leader.
     if (known === undefined || elsewhere === 'redirect') return known;
-    // Releases with only one log accept no calls that are passed on.
-    const target = this.#with.logs() === undefined ? undefined : leaderElsewhere(known.replica, [], caller);
-    return target ?? known;
+    return leaderElsewhere(known.replica, [], caller) ?? known;
   }
 
   /** @throws ApiError `LOG_NOT_FOUND`, with similar names */
@@ -80,8 +77,7 @@ export class LogRouter {
   ): Promise<LocatedLog> {
     const local = this.known(name);
     if (local !== undefined) return { ...local, nodes: this.#otherMembersOf(local.replica) };
-    const logs = this.#with.logs();
-    if (logs === undefined) throw await missingLog(name, caller);
+    const { logs } = this.#with;
     if (found !== undefined) return await this.#located(found, logs);
     const { catalog } = logs;
     const asksLeader = freesSpace && logs.isFullFollower === true && logs.hasCatalogLeader === true;
@@ -100,8 +96,8 @@ export class LogRouter {
 
   /** As {@link locate}, if that needs no waiting: the log was found before, and is open here. */
   locateAtOnce(name: string, { logId, entry: found, isCurrent = false }: WantedLog = {}): LocatedLog | undefined {
-    const logs = this.#with.logs();
-    if (logs === undefined || isCurrent || found !== undefined) return undefined;
+    const { logs } = this.#with;
+    if (isCurrent || found !== undefined) return undefined;
     const entry = logs.catalog.cached?.(name);
     if (entry === undefined || !isEnough(entry, logId)) return undefined;
     const replica = logs.replicas.openReplicaOf(entry.log);
@@ -114,7 +110,7 @@ export class LogRouter {
    * @throws ApiError `LOG_NOT_FOUND` if the current catalog confirms that no node serves any
    */
   async locateStored(id: string): Promise<LocatedLog> {
-    const logs = this.#with.logs()!;
+    const { logs } = this.#with;
     const find = async (): Promise<LocatedLog | undefined> => {
       const entry = await logs.catalog.findById(id);
       return entry !== undefined && isStored(entry.log) ? await this.#located(entry, logs) : undefined;
@@ -142,8 +138,8 @@ export class LogRouter {
    * because it knows the permissions of the caller.
    */
   wouldCreate(name: string, { timesForwarded, mayUse }: Caller): boolean {
-    const { logs, createsLogs = false } = this.#with;
-    return createsLogs && logs() !== undefined && timesForwarded === 0 && mayUse(name, ['produce']);
+    const { createsLogs = false } = this.#with;
+    return createsLogs && timesForwarded === 0 && mayUse(name, ['produce']);
   }
 
   /**
@@ -152,7 +148,7 @@ export class LogRouter {
    */
   appendError(error: unknown, name: string, caller: Caller): unknown {
     if (!isMissing(error) || !this.wouldCreate(name, caller)) return error;
-    // Clients of all releases know that nothing was appended after this code.
+    // Clients know that nothing was appended after this code.
     return new ApiError('NO_LEADER', `the log "${name}" was deleted during the call: try again`, { retryAfterMs });
   }
 
@@ -165,11 +161,11 @@ export class LogRouter {
     } catch (error) {
       // A new log would not have the wanted id.
       if (!isMissing(error) || wanted?.logId !== undefined || !this.wouldCreate(name, caller)) throw error;
-      await withCatalog(() => logs()!.catalog.create(name, {}, {}, { signal: caller.signal }), name);
+      await withCatalog(() => logs.catalog.create(name, {}, {}, { signal: caller.signal }), name);
       found = await this.locate(name, caller, wanted);
     }
     if (found.log.state !== 'created') return found;
-    return await withCatalog(async () => await this.#located(await logs()!.catalog.activate(found.log.id), logs()!));
+    return await withCatalog(async () => await this.#located(await logs.catalog.activate(found.log.id), logs));
   }
 
   /** The leader, if this node knows it; otherwise a node that may know it. */
@@ -217,7 +213,7 @@ export class LogRouter {
     const others = this.#inTurn(nodes);
     if (replica === undefined) return others;
     const { isLeader, leader } = replica.member;
-    if (timesForwarded > 0 || !logs()?.isFullFollower || isLeader || leader === null) return [self, ...others];
+    if (timesForwarded > 0 || !logs.isFullFollower || isLeader || leader === null) return [self, ...others];
     return [...new Set([nodeOf(leader), ...others, self])];
   }
 
@@ -260,9 +256,8 @@ export class LogRouter {
   /** Whether most nodes of a log respond, so that this node will soon reach a leader. */
   async expectsLeader(name: string): Promise<boolean> {
     const { self, logs, main, liveness } = this.#with;
-    const catalog = logs()?.catalog;
     // If the lookup fails, so will the next attempt, with the better error.
-    const entry = traitsOf(name).fixed ? undefined : await catalog?.find(name).catch(() => undefined);
+    const entry = traitsOf(name).fixed ? undefined : await logs.catalog.find(name).catch(() => undefined);
     const voters = entry?.replicas.filter(({ state, isJoining }) => isKept(state) && !isJoining) ?? [];
     const nodes =
       voters.length > 0

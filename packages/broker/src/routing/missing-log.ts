@@ -24,30 +24,28 @@ type NameCatalog = Pick<Catalog, 'list' | 'find' | 'partitioned'>;
  * The error for a log that does not exist. It names similar logs that the caller may use, and the
  * command that creates the log. For the name of a partitioned log, it names the partitions instead.
  * For a deleted log, it names the command that restores it.
- *
- * @param catalog absent if the cluster has only `default`
  */
 export async function missingLog(
   name: string,
   { mayUse, timesForwarded }: Pick<Caller, 'mayUse' | 'timesForwarded'>,
-  catalog?: NameCatalog,
+  catalog: NameCatalog,
 ): Promise<ApiError> {
   const notFound = (message: string): ApiError => new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
   // Only the first node knows which names the client may see.
   if (timesForwarded > 0) return notFound(`there is no log "${name}"`);
-  const reserved = catalog && mayUse(name, anyAction) ? await reservedName(name, catalog) : undefined;
+  const reserved = mayUse(name, anyAction) ? await reservedName(name, catalog) : undefined;
   if (reserved !== undefined) return reserved;
-  if (catalog !== undefined && mayUse(name, anyAction) && (await isBeingRestored(name, catalog))) {
+  if (mayUse(name, anyAction) && (await isBeingRestored(name, catalog))) {
     // A new log would keep the restored one from getting its name.
     return notFound(`there is no log "${name}": ${restoreText}`);
   }
-  if (catalog !== undefined && (await mayBePartitioned(name, mayUse, catalog))) {
+  if (await mayBePartitioned(name, mayUse, catalog)) {
     const hint = `if it is a partitioned log, ${adoptionText(name)}. Until then, use one partition, such as "${partitionName(name, 0)}". A consumer group reads all of them as "${name}/*"`;
     return notFound(`there is no log "${name}": ${hint}`);
   }
-  const letters = catalog && (await lettersText(name, mayUse, catalog));
+  const letters = await lettersText(name, mayUse, catalog);
   if (letters !== undefined) return notFound(`there is no log "${name}": ${letters}`);
-  const names = catalog === undefined ? [defaultLog] : await namesNear(name, catalog);
+  const names = await namesNear(name, catalog);
   const similar = names
     .filter((other) => Math.abs(other.length - name.length) <= mistakesMax)
     .map((other) => ({ other, mistakes: editDistance(name.toLowerCase(), other.toLowerCase()) }))
@@ -57,12 +55,12 @@ export async function missingLog(
     .filter((other) => mayUse(other, anyAction))
     .slice(0, namedMax);
   if (similar.includes(name)) return createdMeanwhile(name);
-  if (catalog !== undefined && mayUse(name, anyAction) && (await canBeUndeleted(name, catalog))) {
+  if (mayUse(name, anyAction) && (await canBeUndeleted(name, catalog))) {
     // A new log would lack its records and settings, and take its name.
     return notFound(`there is no log "${name}": ${undeletionText(name)}`);
   }
   const command = `create it with \`commitlog log create ${name}\``;
-  const mayCreate = catalog !== undefined && mayUse(name, ['admin']);
+  const mayCreate = mayUse(name, ['admin']);
   const hints = [
     ...(similar.length > 0 ? [`did you mean ${similar.map((other) => `"${other}"`).join(' or ')}?`] : []),
     ...(mayCreate ? [similar.length > 0 ? `If not, ${command}` : command] : []),
@@ -114,12 +112,10 @@ function createdMeanwhile(name: string): ApiError {
 export async function refusePartitioned(
   name: string,
   { mayUse }: Pick<Caller, 'mayUse'>,
-  catalog: () => Pick<Catalog, 'partitioned'> | undefined,
+  catalog: Pick<Catalog, 'partitioned'>,
 ): Promise<void> {
   if (!mayUse(partitionName(name, 0), locatingActions)) return;
-  const found = await catalog()
-    ?.partitioned.find(name)
-    .catch(() => undefined);
+  const found = await catalog.partitioned.find(name).catch(() => undefined);
   if (found !== undefined) throw needsOneLog(found);
 }
 
@@ -164,7 +160,7 @@ async function lettersText(
   return `each partition of "${source}" has its own dead-letter log, such as "${lettersNameOf(first)}". A read or a consumer of "${name}" gets the letters of all, but this call does not`;
 }
 
-/** Earlier releases have not marked partitions, so the name is the only evidence. */
+/** Partitions stored by earlier releases are not marked, so the name is the only evidence. */
 async function mayBePartitioned(
   name: string,
   mayUse: Caller['mayUse'],

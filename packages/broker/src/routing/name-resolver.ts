@@ -1,9 +1,8 @@
 import type { Catalog, CatalogEntry, CatalogLog, LogSettings, PartitionedLog } from '@commitlog/catalog';
 import { partitionedNameOf } from '@commitlog/catalog/internal';
-import { requireCatalog, withCatalog } from '../calls/catalog-errors.js';
+import { withCatalog } from '../calls/catalog-errors.js';
 import { traitsOf } from '../calls/log-traits.js';
 import { type LogName, namesIn, type Permissions } from '../calls/permissions.js';
-import type { Logs } from './routes.js';
 
 /** What a name stands for: the partitions of a partitioned log, or one log. */
 export interface NamedLogs extends LogName {
@@ -27,12 +26,12 @@ export type NameOwner = CatalogLog | PartitionedLog;
 /** Tells one caller what names stand for, as far as it may know that. Throws ApiError. */
 export class NameResolver {
   readonly #permissions: Permissions;
-  readonly #logs: () => Pick<Logs, 'catalog'> | undefined;
+  readonly #catalog: Catalog;
 
   /** @internal */
-  constructor(permissions: Permissions, logs: () => Pick<Logs, 'catalog'> | undefined) {
+  constructor(permissions: Permissions, catalog: Catalog) {
     this.#permissions = permissions;
-    this.#logs = logs;
+    this.#catalog = catalog;
   }
 
   /** @returns `undefined` also without a permission for the name or one of its logs */
@@ -59,7 +58,7 @@ export class NameResolver {
       const partitioned = await this.#catalog.partitioned.findById(id, options);
       if (partitioned !== undefined) return partitioned;
       const entry = await this.#catalog.findById(id);
-      const present = entry && (await this.#entryOf(entry.log.name));
+      const present = entry && (await this.#catalog.find(entry.log.name));
       return present?.log.id === id ? present.log : undefined;
     });
     if (owner === undefined || this.#permissions.may('any', owner)) return owner && named(owner);
@@ -89,7 +88,7 @@ export class NameResolver {
 
   /** One log with its replicas, in this node's copy. With `of`, only a partition of that log. */
   async entryOf(log: string, of?: PartitionedLog): Promise<CatalogEntry | undefined> {
-    const entry = this.#permissions.may('any', log) ? await withCatalog(() => this.#entryOf(log)) : undefined;
+    const entry = this.#permissions.may('any', log) ? await withCatalog(() => this.#catalog.find(log)) : undefined;
     return of === undefined || entry?.log.partition?.of === of.id ? entry : undefined;
   }
 
@@ -112,7 +111,7 @@ export class NameResolver {
 
   /** The name of a partition's log. It needs no permission, because it is a part of `log`. */
   async parentOf(log: string): Promise<string | undefined> {
-    const entry = await withCatalog(() => this.#entryOf(log));
+    const entry = await withCatalog(() => this.#catalog.find(log));
     return entry && partitionedNameOf(entry.log);
   }
 
@@ -121,17 +120,8 @@ export class NameResolver {
     return lookUp(freshness, async (options) => {
       const partitioned = traitsOf(name).fixed ? undefined : await this.#catalog.partitioned.find(name, options);
       // That call has made this node's copy current.
-      return partitioned ?? (await this.#entryOf(name))?.log;
+      return partitioned ?? (await this.#catalog.find(name))?.log;
     });
-  }
-
-  async #entryOf(name: string): Promise<CatalogEntry | undefined> {
-    const { fixed } = traitsOf(name);
-    return fixed && this.#logs() === undefined ? { log: fixed, replicas: [] } : await this.#catalog.find(name);
-  }
-
-  get #catalog(): Catalog {
-    return requireCatalog(this.#logs());
   }
 }
 

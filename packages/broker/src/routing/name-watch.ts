@@ -7,8 +7,7 @@ import { withCatalog } from '../calls/catalog-errors.js';
 import type { ReadWatch } from '../calls/read-scope.js';
 
 export interface NameWatchComponents {
-  /** `undefined` until every node knows more than one log. */
-  readonly logs: () => { readonly catalog: Catalog; readonly changes: Pick<LogChanges, 'next'> } | undefined;
+  readonly logs: { readonly catalog: Catalog; readonly changes: Pick<LogChanges, 'next'> };
   readonly clock: Clock;
 }
 
@@ -37,7 +36,7 @@ export class NameWatch {
     const { logs, clock } = this.#with;
     const message = `a log "${name}" was deleted, and this node cannot reach the catalog of logs: try another node`;
     const reason = (): ApiError => new ApiError('NO_LEADER', message, { retryAfterMs });
-    const found = withCatalog(() => logs()!.catalog.find(name, { isCurrent: true }));
+    const found = withCatalog(() => logs.catalog.find(name, { isCurrent: true }));
     await withTimeout({ timeoutMs: catchUpMsMax, reason }, clock, (late) => untilAborted(found, late));
   }
 
@@ -55,7 +54,7 @@ export class NameWatch {
     if (isSealed(log, replica.metadata)) await this.catchUp(name);
     else if (!mayLackSeal(log, replica)) return;
     const options = { isCurrent: true, hasForksOnly: hasForksOnly || isForksOnly(log) };
-    const current = await withCatalog(() => this.#with.logs()!.catalog.find(name, options));
+    const current = await withCatalog(() => this.#with.logs.catalog.find(name, options));
     if (current === undefined) throw lostName(name);
     if (current.log.id === id) return;
     throw new ApiError('NO_LEADER', `the log "${name}" was deleted and created again: try again`, { retryAfterMs });
@@ -71,11 +70,11 @@ export class NameWatch {
     const hasForksOnly = isForksOnly(empty);
     for (;;) {
       // This node's copy of the catalog is enough: thousands of readers must not load the leader.
-      const log = await withCatalog(async () => (await logs()?.catalog.find(empty.name, { hasForksOnly }))?.log);
+      const log = await withCatalog(async () => (await logs.catalog.find(empty.name, { hasForksOnly }))?.log);
       if (log !== undefined && log.id !== empty.id) throw lostName(empty.name);
       if (log?.state !== 'created') return;
       signal.throwIfAborted();
-      await logs()?.changes.next(log.id, emptyCheckMs, signal);
+      await logs.changes.next(log.id, emptyCheckMs, signal);
     }
   }
 
@@ -92,7 +91,7 @@ export class NameWatch {
       // Without its copy of the catalog, this node is about to stop.
       const onError = (): void => timer.cancel();
       const timer = repeat({ everyMs: nameCheckMs, onError }, clock, async () => {
-        const entry = await logs()?.catalog.find(name, { hasForksOnly: hasForksOnly || isForksOnly(log) });
+        const entry = await logs.catalog.find(name, { hasForksOnly: hasForksOnly || isForksOnly(log) });
         if (entry?.log.id === id) return;
         timer.cancel();
         abort(lostName(name));

@@ -65,7 +65,7 @@ function setUp(logCount = 1, clock: SimulatedClock = new TurningClock()) {
   const scheduler = new AppendScheduler({
     clock,
     wakeup,
-    logs: () => ({ changes }),
+    logs: { changes },
     router: { expectsLeader: async () => true, isSilent: () => false },
     observeWait: (reason, ms) => {
       waitedMs[reason] = (waitedMs[reason] ?? 0) + ms;

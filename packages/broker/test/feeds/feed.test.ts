@@ -44,7 +44,7 @@ function logOf(count: number) {
   };
   const components = {
     ...{ caller, names, permissions: new Permissions(caller), reader: { read }, followed: log.followed },
-    ...{ clock: new SimulatedClock(), logs() {}, uses: { hold() {} } },
+    ...{ clock: new SimulatedClock(), logs: {}, uses: { hold() {} } },
   } as unknown as FeedComponents;
   return { log, open: (after?: string) => follow('state', { from: 'start', after }, components) };
 }
@@ -116,7 +116,7 @@ it('partitions that wait for a transaction leave their turns to the others', asy
   const ended = new AbortController();
   const components = {
     ...{ caller: { ...caller, signal: ended.signal }, names, permissions: new Permissions(caller), reader: { read } },
-    ...{ followed: { partitions: 0 }, clock: new SimulatedClock(), logs() {}, uses: { hold() {} } },
+    ...{ followed: { partitions: 0 }, clock: new SimulatedClock(), logs: {}, uses: { hold() {} } },
   } as unknown as FeedComponents;
   const ready = untilReady(follow('state', { from: 'start' }, components));
   await settle();

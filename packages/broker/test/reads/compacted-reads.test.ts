@@ -19,7 +19,7 @@ function sessionWith(settings: object = { compaction: {} }) {
     replicas: { replicaOf: async () => replica },
     changes: { next: () => new Promise(() => {}) },
   };
-  return brokerWith({ logs: () => logs }).session(caller);
+  return brokerWith({ logs }).session(caller);
 }
 
 const read = (session: ReturnType<typeof sessionWith>, options: Partial<ReadOptions> = {}) =>

@@ -51,7 +51,7 @@ async function startRead() {
   const broker = brokerWith({
     forwarding,
     clock,
-    logs: () => ({ catalog, replicas: { replicaOf: async () => undefined } }),
+    logs: { catalog, replicas: { replicaOf: async () => undefined } },
     liveness: livenessWith((node) => silent.has(node)),
   });
   const client = new AbortController();

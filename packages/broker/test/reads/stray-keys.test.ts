@@ -23,7 +23,7 @@ function leaderOf(stored: string[]) {
     },
   };
   const logs = { catalog: { find: async () => ({ log, replicas: [] }) }, replicas: { replicaOf: async () => replica } };
-  const broker = brokerWith({ logs: () => logs });
+  const broker = brokerWith({ logs });
   const keys = [Buffer.from(own!), Buffer.from(stray!)];
   const find = async (fromOffset = 0, allowed = ['produce', 'consume']): Promise<number[]> => {
     const session = broker.session({

@@ -33,7 +33,7 @@ class Node {
     const appender = () => (this.leader === 'n1' ? { replica, log: {} } : { node: this.leader });
     const components = {
       isStopping: () => false,
-      logs() {},
+      logs: {},
       admission: {
         fenceOf() {},
         admit: (_to: unknown, _batch: unknown, _kind: unknown, append: () => unknown) => append(),

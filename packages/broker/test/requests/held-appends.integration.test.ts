@@ -31,7 +31,7 @@ function brokerOn(self: string): Broker {
   const { clock, catalog } = nodes.system;
   const logs = { catalog, replicas: nodes.running.get(self)!.replicas, changes: new LogChanges({ clock }) };
   return brokerWith({
-    ...{ self, clock, logs: () => logs },
+    ...{ self, clock, logs },
     observeWait: (reason: string, ms: number) => {
       longestMs[reason] = Math.max(longestMs[reason] ?? 0, ms);
     },

@@ -34,7 +34,7 @@ function nodeWith(known: object | undefined, current = known) {
     replicas: { replicaOf: async () => replica },
     changes: { next: () => new Promise(() => {}) },
   };
-  const broker = brokerWith({ logs: () => logs });
+  const broker = brokerWith({ logs });
   const mark = (kind: Marker['kind']) => broker.mark(orders, { ...transaction, kind }, caller.signal);
   return { broker, mark, marked, refusals };
 }

@@ -1,5 +1,6 @@
 import type { CallContext } from '@commitlog/api';
 import type { CatalogLog } from '@commitlog/catalog';
+import { LogChanges } from '@commitlog/catalog/internal';
 import { type ReplicatedLog, ReplicatedLogError, type RequestResult } from '@commitlog/replicated-log';
 import { Wakeup } from '@commitlog/runtime';
 import { nodeClock as clock, nodeRandom as random } from '@commitlog/runtime/node';
@@ -41,7 +42,11 @@ function requestsTo(replica: ReplicatedLog | Promise<never>): LogRequests {
       fenceOf() {},
       admit: (_to: unknown, _batch: unknown, _kind: unknown, append: () => unknown) => append(),
     },
-    scheduler: new AppendScheduler({ logs() {}, wakeup: new Wakeup({ clock }), clock } as never),
+    scheduler: new AppendScheduler({
+      logs: { changes: new LogChanges({ clock }) },
+      wakeup: new Wakeup({ clock }),
+      clock,
+    } as never),
     clock,
     random,
   } as never);

@@ -17,7 +17,7 @@ async function boundsOf({ hasMoved }: { readonly hasMoved: boolean }): Promise<u
   const current = await catalog.activate((await catalog.create('orders', {})).id);
   const entry = { ...current, log: { ...current.log, carrier: 'shared' } };
   const replicaOf = async ({ carrier }: CatalogLog) => (hasMoved && !carrier ? { ...replica, endOffset: 4 } : replica);
-  const session = brokerWith({ logs: () => ({ catalog, replicas: { replicaOf } }), clock }).session(caller);
+  const session = brokerWith({ logs: { catalog, replicas: { replicaOf } }, clock }).session(caller);
   const bounds = session.streams.bounds(entry);
   for (let turn = 0; turn < 50; turn += 1) await Promise.resolve();
   clock.advance(100);

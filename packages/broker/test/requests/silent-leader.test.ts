@@ -52,7 +52,7 @@ async function setUp({ isStoring = true, isStopping = false } = {}) {
   const replica = { metadata: '', member, append: async () => ({}) };
   const session = brokerWith({
     ...{ forwarding, clock, isStopping: () => isStopping },
-    logs: () => ({ catalog, replicas: { replicaOf: async () => (isStoring ? replica : undefined) } }),
+    logs: { catalog, replicas: { replicaOf: async () => (isStoring ? replica : undefined) } },
     liveness: livenessWith((node) => silent.has(node)),
   }).session(caller);
   /** The outcomes of the calls, in the order in which they ended. */

@@ -14,7 +14,7 @@ async function open(seed: string) {
   const { system } = nodes;
   const { catalog, clock, random } = system;
   const logs = { catalog, replicas: nodes.running.get('a')!.replicas, changes: new LogChanges({ clock }) };
-  const { streams } = brokerWith({ self: 'a', clock, random, logs: () => logs }).session(caller);
+  const { streams } = brokerWith({ self: 'a', clock, random, logs }).session(caller);
   const post = (value: string) =>
     system.result(
       streams.append('orders', { records: [{ value: Buffer.from(value) }], contentType: 'application/octet-stream' }),

@@ -23,7 +23,7 @@ function given(leaders: Readonly<Record<string, readonly [string, number]>> = {}
   const logs = { catalog, replicas: { openReplicaOf }, hasCatalogLeader: true };
   const router = { wouldCreate: () => false, appendError: (error: unknown) => error };
   const locate = (names: string[], options: { isForAppend: boolean }) =>
-    locateLogs(names, context, options, { logs: () => logs as never, router, clock });
+    locateLogs(names, context, options, { logs: logs as never, router, clock });
   return { catalog, clock, logs, locate };
 }
 
@@ -63,7 +63,7 @@ it('locates all partitions for a user of one, and audits only the other denials'
   };
   const logs = { catalog: system.catalog, replicas: { openReplicaOf: () => undefined } };
   const router = { wouldCreate: () => false, appendError: (error: unknown) => error };
-  const components = { logs: () => logs as never, router, clock: new SimulatedClock() };
+  const components = { logs: logs as never, router, clock: new SimulatedClock() };
   const locate = async (names: string[], isForAppend: boolean) =>
     codesOf(await system.result(locateLogs(names, { ...context, mayUse }, { isForAppend }, components)));
 

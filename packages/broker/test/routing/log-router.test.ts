@@ -17,7 +17,7 @@ function routerOf(catalog: MemoryCatalog, replica?: ServedLog, createsLogs = fal
   const replicas = { replicaOf: async () => replica, openReplicaOf: () => replica, leaderOf: () => replica };
   const parts = {
     ...{ self: 'n1', createsLogs, clock, wakeup: new Wakeup({ clock }) },
-    logs: () => ({ catalog, replicas, changes, isCatchingUp }),
+    logs: { catalog, replicas, changes, isCatchingUp },
     forwarding: { open: () => expect.unreachable() },
     main: {} as ServedLog,
     liveness: { isDown: () => false, isSilent: () => false },
@@ -191,7 +191,7 @@ it('with auto-create, an append that races a deletion can be retried', async () 
 it('with auto-create, a lookup for an append that races a deletion can be retried', async () => {
   const catalog = await deletedBeforeActivation();
   const { router } = routerOf(catalog, undefined, true);
-  const parts = { logs: () => ({ catalog }) as never, router, clock: new SimulatedClock() };
+  const parts = { logs: { catalog } as never, router, clock: new SimulatedClock() };
   expect(await locateLogs(['orders'], context, { isForAppend: true }, parts)).toMatchObject([{ retry: 'yes' }]);
 });
 

@@ -63,7 +63,7 @@ export async function servicesOfLeader(nodes: LogNodes, log: CatalogLog, store: 
     self,
     clock,
     random,
-    logs: () => logs,
+    logs,
     main: leader,
     wakeup: new Wakeup({ clock }),
     features: featuresOf(() => peerProtocol.max),

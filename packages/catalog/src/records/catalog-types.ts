@@ -363,7 +363,7 @@ export interface PartitionedCatalog {
   /** Changes nothing unless this is the log's next epoch. All partitions then have the result. */
   placeKeys(id: string, placement: KeyPlacement, options?: Cancellation): Promise<PartitionedLog>;
   /** Adds partitions, unless the log has this count already. Does not wait for the fences. */
-  grow?(id: string, wanted: WantedGrowth, options?: Cancellation): Promise<PartitionedLog>;
+  grow(id: string, wanted: WantedGrowth, options?: Cancellation): Promise<PartitionedLog>;
   delete(id: string, options?: ChangeOptions): Promise<PartitionedLog & Pick<DeletedLog, 'isSealPending'>>;
   undelete(id: string, as?: string, options?: NameOptions): Promise<PartitionedLog>;
   purge(id: string, options?: Cancellation): Promise<PartitionedLog>;
@@ -429,7 +429,7 @@ export interface RestoreCatalog {
 export interface Catalog {
   readonly partitioned: PartitionedCatalog;
   /** @internal */
-  readonly restores?: RestoreCatalog;
+  readonly restores: RestoreCatalog;
   /** A log by its name. */
   find(name: string, options?: FindOptions): Promise<CatalogEntry | undefined>;
   /** A log in any state, except `default`, as this node's copy has it. */

@@ -12,6 +12,8 @@ import type {
 export class MemoryCatalog implements Catalog {
   /** It has no partitioned logs. */
   readonly partitioned = { find: async () => undefined } as unknown as Catalog['partitioned'];
+  /** It restores nothing. */
+  readonly restores = {} as Catalog['restores'];
   readonly #logs: CatalogLog[] = [];
   readonly #nodes: readonly string[];
 

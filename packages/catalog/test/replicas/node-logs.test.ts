@@ -69,7 +69,7 @@ it.each(['own group', 'carrier', 'restore'])('founds a group in zones that were 
   const logs = [{ settings, firstOffset: 0, endOffset: 9, lastAppendTimeMs: 0, isClosed: false }];
   const found = async (name: string) =>
     kind === 'restore'
-      ? await catalog.findById((await catalog.restores!.begin({ name, source: 'one', logs })).id)
+      ? await catalog.findById((await catalog.restores.begin({ name, source: 'one', logs })).id)
       : await catalog.activate((await catalog.create(name, {})).id);
 
   for (let at = 0; at < 10; at += 1) {
