@@ -12,7 +12,6 @@ import {
 } from '@commitlog/api';
 import type {
   coordinatorV1,
-  Features,
   FramesHandler,
   inspectionV1,
   membershipV1,
@@ -346,11 +345,6 @@ export class ClusterNode implements ClientServices {
   /** Passes calls on to other nodes. */
   get forwarding(): Forwarding {
     return this.#parts.forwarding;
-  }
-
-  /** What all nodes of the cluster can do. */
-  get features(): Features {
-    return this.#parts.features;
   }
 
   get identity(): Identity {
