@@ -46,7 +46,6 @@ export const states: readonly string[] = [
   'finished records were handed over',
   'a retry was handed over',
   'an owner had another format of progress',
-  'an upgrade let an owner store progress',
   'a seek outdated stored progress',
   'two keys had the same hash',
   'a crash was found behind a stuck key',

@@ -101,7 +101,6 @@ export class LaneHistory {
     if (owner?.epoch === assigned.epoch) this.#noted(owner, assigned);
     if (owner?.epoch !== assigned.epoch || owner.savesProgress || assigned.progress === undefined) return;
     owner.savesProgress = true;
-    this.#with.sometimes.reached('an upgrade let an owner store progress');
   }
 
   /** A member begins to work on its last assignment, and may continue a seek there. */
