@@ -19,7 +19,8 @@ export async function checkBackup(): Promise<{ readonly runs: number; readonly r
   const appended: string[] = [];
   const cluster = await createTestCluster({ nodes: 3 });
   try {
-    await using log = await open(cluster.addresses);
+    await using client = await open(cluster.addresses);
+    const log = client.log('default');
     const append = async (): Promise<void> => {
       const values = Array.from({ length: recordsPerBatch }, (_, at) => `${appended.length + at}`);
       await Promise.all(values.map((value) => log.append(value)));
@@ -50,7 +51,8 @@ export async function checkBackup(): Promise<{ readonly runs: number; readonly r
   });
   try {
     await restored.start();
-    await using log = await open([restored.address]);
+    await using client = await open([restored.address]);
+    const log = client.log('default');
     let at = 0;
     for await (const { offset, value } of log.read({ from: 'start', consistency: 'linearizable' })) {
       if (offset !== at || value !== appended[at]) {

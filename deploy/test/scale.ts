@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
-import { type Commitlog, connect, text } from '@commitlog/client';
+import { type Commitlog, connect, type LogHandle, text } from '@commitlog/client';
 import { resize } from '../helm/commitlog/files/resize.mjs';
 import { repository } from './isolated.js';
 
@@ -13,11 +13,12 @@ const nodes = ['n1', 'n2', 'n3', 'n4', 'n5'];
  */
 export async function checkScale(): Promise<{ readonly nodes: number; readonly logs: number }> {
   await using cluster = await createTestCluster({ nodes: nodes.length });
-  await using client = await open(cluster, 'default');
+  await using client = await open(cluster);
   const replicasByLog = { single: 1, triple: 3, everywhere: 5, deleted: 3 } as const;
   for (const [name, replicas] of Object.entries(replicasByLog)) {
     await client.logs.create(name, { replicas });
-    await using log = await open(cluster, name);
+    await using writer = await open(cluster);
+    const log = writer.log(name);
     await log.append('before');
   }
   await client.logs.delete('deleted');
@@ -50,7 +51,8 @@ export async function checkScale(): Promise<{ readonly nodes: number; readonly l
   }
 
   await cluster.startNode(holder);
-  await using single = await open(cluster, 'single');
+  await using reader = await open(cluster);
+  const single = reader.log('single');
   assert.deepEqual(await valuesOf(single), ['before']);
   // A node that is down can leave if its logs have other copies.
   const { servers } = await client.logs.describe('single');
@@ -60,18 +62,19 @@ export async function checkScale(): Promise<{ readonly nodes: number; readonly l
 
   await client.logs.undelete('deleted');
   for (const name of Object.keys(replicasByLog)) {
-    await using log = await open(cluster, name);
+    await using writer = await open(cluster);
+    const log = writer.log(name);
     await log.append('after');
     assert.deepEqual(await valuesOf(log), ['before', 'after'], name);
   }
   return { nodes: nodes.length, logs: Object.keys(replicasByLog).length };
 }
 
-function open({ addresses }: TestCluster, log: string): Promise<Commitlog<string>> {
-  return connect({ servers: [...addresses], log, insecure: true, codec: text(), deadline: '1min' });
+function open({ addresses }: TestCluster): Promise<Commitlog<string>> {
+  return connect({ servers: [...addresses], insecure: true, codec: text(), deadline: '1min' });
 }
 
-async function valuesOf(log: Commitlog<string>): Promise<readonly unknown[]> {
+async function valuesOf(log: LogHandle<string>): Promise<readonly unknown[]> {
   const values: unknown[] = [];
   for await (const { value } of log.read({ from: 'start', consistency: 'linearizable' })) values.push(value);
   return values;

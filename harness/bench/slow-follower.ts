@@ -75,11 +75,12 @@ async function measure(): Promise<Result> {
   const leader = await cluster.leader(3);
   const slow = cluster.nodes.findLast((node) => node !== leader)!;
   await writeFile(cluster.faultPath(slow), '');
-  const log = await connect({ ...sdkSettingsOf(cluster), deadline: '2min' });
+  const client = await connect({ ...sdkSettingsOf(cluster), deadline: '2min' });
+  const log = client.log('default');
   const endMs = performance.now() + minutes * 60_000;
   const writing = keepInFlight({ inFlight: writers, ms: minutes * 60_000 }, () => log.append(value));
   const [samples, { calls: appended }] = await Promise.all([sampleUntil(endMs, leader, slow), writing]);
-  await log.close();
+  await client.close();
   const digests = await Promise.all(cluster.nodes.map((node) => digestOf(node, appended)));
   const half = Math.ceil(samples.length / 2);
   const mostMb = (bytes: readonly number[]): number => Math.round(Math.max(...bytes) / 1e6);

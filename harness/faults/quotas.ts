@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Commitlog } from '@commitlog/client';
+import type { Commitlog, LogHandle } from '@commitlog/client';
 import { percentile, sum } from '../../scripts/kit/statistics.js';
 import { kafkajsOf, whileConnected } from '../cluster/kafka-access.js';
 import type { ProcessCluster, ProcessSettings } from '../cluster/process-cluster.js';
@@ -131,7 +131,7 @@ export async function runQuotas(cluster: ProcessCluster, cleanups: (() => Promis
 }
 
 /** @returns the time of each append */
-async function appendQuietly(log: Commitlog, writer: Writer): Promise<number[]> {
+async function appendQuietly(log: LogHandle, writer: Writer): Promise<number[]> {
   const timesMs: number[] = [];
   while (!writer.isOver) {
     const beganMs = performance.now();
@@ -142,7 +142,7 @@ async function appendQuietly(log: Commitlog, writer: Writer): Promise<number[]> 
   return timesMs;
 }
 
-async function appendBySdk(log: Commitlog, writer: Writer): Promise<void> {
+async function appendBySdk(log: LogHandle, writer: Writer): Promise<void> {
   const producer = log.producer();
   const appends: Promise<void>[] = [];
   while (!writer.isOver && writer.failed === 0) {

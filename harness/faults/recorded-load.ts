@@ -183,7 +183,7 @@ export class RecordedLoad extends Load {
 
   /** The SDK must not report an error: it retries until its deadline. */
   #writeBySdk(log: string, client: string, pauseMs: number): void {
-    const handle = log === 'default' ? this.#sdk! : this.#sdk!.log(log);
+    const handle = this.#sdk!.log(log);
     this.#record({ log, client, pauseMs }, async ([value]) => (await handle.append(Buffer.from(value!))).offset);
   }
 

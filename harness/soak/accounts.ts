@@ -1,4 +1,4 @@
-import type { Commitlog, CommitlogError } from '@commitlog/client';
+import type { Commitlog, CommitlogError, LogHandle } from '@commitlog/client';
 import { isClean, textOf } from '../load/checker.js';
 import type { Numbered } from '../load/ledger.js';
 import type { Counts } from './judge.js';
@@ -86,7 +86,7 @@ export class Accounts {
 }
 
 /** A record of another log has that log's name as its key, so it counts as invented. */
-async function* recordsIn(log: Commitlog): AsyncGenerator<Numbered> {
+async function* recordsIn(log: LogHandle): AsyncGenerator<Numbered> {
   for await (const { value } of log.read({ from: 'start', consistency: 'linearizable' })) {
     const [number, key = ''] = Buffer.from(value).toString().split(' ');
     yield { key, number: Number(number) };

@@ -1,9 +1,7 @@
-import type { Commitlog } from '@commitlog/client';
+import type { Commitlog, LogHandle } from '@commitlog/client';
 import type { ProcessCluster } from '../cluster/process-cluster.js';
 import type { HistoryEvent } from '../faults/history.js';
 import { connectRelease } from './release.js';
-
-type Log = ReturnType<Commitlog['log']>;
 
 /**
  * An application that appends and reads through the SDK of some release, and notes what it sees.
@@ -41,7 +39,7 @@ export class SdkClient {
     await this.#finished;
   }
 
-  async #append(client: string, log: Log, history: HistoryEvent[]): Promise<void> {
+  async #append(client: string, log: LogHandle, history: HistoryEvent[]): Promise<void> {
     for (let number = 0; !this.#stopped.signal.aborted; number += 1) {
       const value = `${client} ${number}`;
       const startMs = performance.now();
@@ -51,7 +49,7 @@ export class SdkClient {
     }
   }
 
-  async #read(client: string, log: Log, history: HistoryEvent[]): Promise<void> {
+  async #read(client: string, log: LogHandle, history: HistoryEvent[]): Promise<void> {
     const { signal } = this.#stopped;
     try {
       for await (const { offset, value } of log.read({ from: 'end', follow: true, signal })) {

@@ -51,10 +51,11 @@ const gitAddress = once(() => {
 
 const content = 'a record that was read back';
 const journey = `
-  const log = await connect({ servers, insecure: true, codec: text() });
+  const client = await connect({ servers, insecure: true, codec: text() });
+  const log = client.log('default');
   const { offset } = await log.append('${content}');
   const { value } = await log.get(offset);
-  await log.close();
+  await client.close();
   console.log(value);
 `;
 

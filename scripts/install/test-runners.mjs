@@ -27,19 +27,20 @@ test('runs a worker', async () => {
   require('node:vm').runInThisContext('process').on('warning', (warning) => warnings.push(warning.message));
   // The server loads its code for Kafka on demand.
   const cluster = await createTestCluster({ nodes: 1, kafka: true });
-  const log = await sdk.connect({ servers: cluster.addresses, insecure: true, codec: sdk.text() });
+  const client = await sdk.connect({ servers: cluster.addresses, insecure: true, codec: sdk.text() });
+  const log = client.log('default');
   try {
     expect(connect).toHaveBeenCalled();
     await expect(log.get(7)).rejects.toBeInstanceOf(sdk.CommitlogError);
     await log.append('tea');
     const handler = jest.fn().mockRejectedValueOnce(sdk.retryLater({ afterMs: 1 })).mockRejectedValue(sdk.giveUp('cold'));
     await new Promise((deadLetter, reject) => {
-      log.consumer({ group: 'kitchen', logs: 'default', on: { deadLetter } }).run(handler).catch(reject);
+      client.consumer({ group: 'kitchen', logs: 'default', on: { deadLetter } }).run(handler).catch(reject);
     });
     expect(handler.mock.calls.map(([{ value }]) => value)).toEqual(['tea', 'tea']);
     expect(warnings).toEqual([]);
   } finally {
-    await log.close();
+    await client.close();
     await cluster.stop();
   }
 }, 120_000);

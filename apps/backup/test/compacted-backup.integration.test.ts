@@ -1,4 +1,4 @@
-import type { Commitlog } from '@commitlog/client';
+import type { LogHandle } from '@commitlog/client';
 import { baseOffsetOf, type CompactionView } from '@commitlog/record';
 import { nodeClock, nodeFiles } from '@commitlog/runtime/node';
 import { expect, it } from 'vitest';
@@ -12,7 +12,7 @@ import { scratch } from './scratch.js';
 type Script = readonly (number | (Partial<CompactionView> & { term?: number }))[];
 
 /** Answers each read with the next script. */
-function logWith(scripts: Script[]): Commitlog {
+function logWith(scripts: Script[]): LogHandle {
   const read = () => {
     const reading = {
       compaction: { generation: 1, firstOffset: 0, historyEnd: 0, purgedOffset: 0, term: 1 },
@@ -28,7 +28,7 @@ function logWith(scripts: Script[]): Commitlog {
     };
     return reading;
   };
-  return { read } as unknown as Commitlog;
+  return { read } as unknown as LogHandle;
 }
 
 async function newBackup() {

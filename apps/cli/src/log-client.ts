@@ -1,4 +1,4 @@
-import type { Commitlog, Compression, ConnectSettings, PartitionedLog } from '@commitlog/client';
+import type { Commitlog, Compression, ConnectSettings, LogHandle, PartitionedLog } from '@commitlog/client';
 import { hasErrorCode, untilAborted } from '@commitlog/runtime';
 import type { Command } from 'commander';
 import { type Connection, type ConnectionOptions, connectionOf, withConnection } from './connection.js';
@@ -19,12 +19,13 @@ export function withLogFlags(command: Command): Command {
 }
 
 /** Opens a client, which is closed when the operation ends. */
-type Connect = (settings: Pick<ConnectSettings, 'log' | 'lazy' | 'compression'>) => Promise<Commitlog>;
+type Connect = (settings: Pick<ConnectSettings, 'lazy' | 'compression'>) => Promise<Commitlog>;
 
 /** What the name in `--log` stands for. */
 export interface Target {
   readonly name: string;
-  readonly log: Commitlog;
+  readonly client: Commitlog;
+  readonly log: LogHandle;
   /** Absent for a plain log. */
   readonly partitioned?: PartitionedLog<Uint8Array> | undefined;
 }
@@ -35,23 +36,23 @@ export function withTarget(
   invocation: Invocation,
   run: (target: Target, signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
-  return withConnect(connectionOf(options, invocation), invocation, async (connect, signal) =>
-    run(await openTarget(options, connect, signal), signal),
-  );
+  const { log: name, compression = 'none' } = options;
+  return withConnect(connectionOf(options, invocation), invocation, async (connect, signal) => {
+    const client = await connect({ lazy: true, compression });
+    const target = await openTarget(client, name, signal).catch(async (error: unknown) => {
+      if (!hasErrorCode(error, 'PERMISSION_DENIED')) throw error;
+      // A user with the permission for only some partitions may still append their keys.
+      if ((await untilAborted(findPartitioned(client.logs, name), signal)) === undefined) throw error;
+      return { name, client, log: client.log(name), partitioned: await untilAborted(client.partitioned(name), signal) };
+    });
+    await run(target, signal);
+  });
 }
 
-async function openTarget(options: LogClientOptions, connect: Connect, signal: AbortSignal): Promise<Target> {
-  const { log: name, compression = 'none' } = options;
-  try {
-    const log = await connect({ log: name, compression });
-    return { name, log, partitioned: log.foundPartitions };
-  } catch (error) {
-    if (!hasErrorCode(error, 'PERMISSION_DENIED')) throw error;
-    // A user with the permission for only some partitions may still append their keys.
-    const log = await connect({ log: name, compression, lazy: true });
-    if ((await untilAborted(findPartitioned(log.logs, name), signal)) === undefined) throw error;
-    return { name, log, partitioned: await untilAborted(log.partitioned(name), signal) };
-  }
+/** @throws CommitlogError `UNAVAILABLE`, `LOG_NOT_FOUND`, `PERMISSION_DENIED`, `UNAUTHENTICATED` */
+export async function openTarget(client: Commitlog, name: string, signal: AbortSignal): Promise<Target> {
+  const log = client.log(name);
+  return { name, client, log, partitioned: await untilAborted(log.locate(), signal) };
 }
 
 /**

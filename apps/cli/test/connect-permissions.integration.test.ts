@@ -13,6 +13,5 @@ it('a client that may use only some logs connects without naming one', async () 
   expect(await client.log('orders/eu').append('tea')).toMatchObject({ offset: 0 });
 
   const denied = { code: 'PERMISSION_DENIED' };
-  await expect(client.append('tea')).rejects.toMatchObject(denied);
-  await expect(connect({ servers, tls, log: 'default' })).rejects.toMatchObject(denied);
+  await expect(client.log('default').append('tea')).rejects.toMatchObject(denied);
 });

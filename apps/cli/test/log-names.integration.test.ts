@@ -9,7 +9,7 @@ p, writer, orders*, produce, allow
 p, reader, default, consume, allow
 `;
 
-it('connect refuses a log that does not exist, or that the client may not use', async () => {
+it('locate refuses a log that does not exist, or that the client may not use', async () => {
   const { dir, run, start } = await secured('127.0.0.1');
   await writeFile(join(dir, 'policy.csv'), policy);
   await run('cert', 'client', 'writer', 'reader', 'stranger');
@@ -17,8 +17,8 @@ it('connect refuses a log that does not exist, or that the client may not use', 
   const refusal = async (subject: string, log?: string): Promise<string> => {
     const tls = { ca: `${dir}/ca/ca.crt`, cert: `${dir}/${subject}.crt`, key: `${dir}/${subject}.key` };
     try {
-      const connected = await connect({ servers: address, tls, ...(log !== undefined && { log }) });
-      await connected.close();
+      await using client = await connect({ servers: address, tls });
+      if (log !== undefined) await client.log(log).locate();
       return 'none';
     } catch (error) {
       const { code, message } = error as { code: string; message: string };

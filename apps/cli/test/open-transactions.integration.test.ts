@@ -570,11 +570,11 @@ describe('a backup', () => {
 async function stoppedWhileOpen(beforeStop?: (node: ConnectedNode) => Promise<unknown>) {
   const { dir } = await scratch();
   const node = await startedAt(join(dir, 'old'), { bootstrap: true });
-  await node.client.append('before');
+  await node.client.log('default').append('before');
   const { mark, append } = await transactionIn('default', node.agent);
   await mark('begin');
   await append('open');
-  await node.client.append('behind');
+  await node.client.log('default').append('behind');
   await beforeStop?.(node);
   await node.stop();
   return { dir, mark, restore: (line: string) => typed(`restore ${line} new --node-id n1`.split(' '), { cwd: dir }) };

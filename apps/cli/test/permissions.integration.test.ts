@@ -40,7 +40,7 @@ it('client.log needs the permissions of the partitions, and names a missing rule
 it('log info and log trim need admin only for their log', async () => {
   const { root, create, runAsTeam } = await nodeWith('orders, admin', 'default, admin');
   await create('orders', 'secret');
-  await root.append('tea');
+  await root.log('default').append('tea');
   for (const log of ['orders', 'default']) {
     expect(await runAsTeam('log', 'info', log)).toMatchObject({ status: 0, err: '' });
     expect(await runAsTeam('log', 'trim', log, '--before', '1')).toMatchObject({

@@ -4,7 +4,8 @@
  *
  * ```ts
  * const tls = { ca: 'ca.crt', cert: 'me.crt', key: 'me.key' };
- * await using log = await connect({ servers: 'n1.example:7654', tls, codec: text() });
+ * await using client = await connect({ servers: 'n1.example:7654', tls, codec: text() });
+ * const log = client.log('default');
  * const { offset } = await log.append('hello');
  * for await (const record of log.read({ from: { offset } })) console.log(record.value);
  * ```
@@ -29,6 +30,7 @@ export type {
   FoundRecord,
   GetOptions,
   KeyedAppendOptions,
+  LogHandle,
   LookupOptions,
   PartitionedLog,
 } from './public/commitlog.js';

@@ -3,11 +3,13 @@ import { ApiChannel, adminV1, ChannelCredentials } from '@commitlog/api';
 import { freePorts } from '@commitlog/runtime/node';
 import { until } from '@commitlog/simulation/test/until.js';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type Appended, type Commitlog, CommitlogError, connect, json, text } from '../src/index.js';
+import { type Appended, type Commitlog, CommitlogError, connect, json, type LogHandle, text } from '../src/index.js';
+import { openDefaultLog } from './default-log.js';
 import { SimulatedTime } from './simulated-time.js';
 
 let cluster: TestCluster;
-let log: Commitlog<string>;
+let client: Commitlog<string>;
+let log: LogHandle<string>;
 
 const to = () => ({ servers: cluster.addresses, insecure: true, codec: text() }) as const;
 
@@ -20,11 +22,12 @@ const values = async (from: number, count: number): Promise<string[]> => {
 
 beforeAll(async () => {
   cluster = await createTestCluster({ nodes: 3 });
-  log = await connect(to());
+  client = await connect(to());
+  log = client.log('default');
 });
 
 afterAll(async () => {
-  await log.close();
+  await client.close();
   await cluster.stop();
 });
 
@@ -69,7 +72,7 @@ describe('appends', () => {
   });
 
   test('appends and reads a record of 8 MiB among small ones', async () => {
-    const bytes = await connect({ servers: cluster.addresses, insecure: true, deadline: '1min' });
+    const bytes = await openDefaultLog({ servers: cluster.addresses, insecure: true, deadline: '1min' });
     const large = Buffer.alloc(2 ** 23, 'large');
     const values = [Buffer.from('before'), large, Buffer.from('after')];
     const appended = await Promise.all(values.map((value) => bytes.append(value, { key: 'k' })));
@@ -86,7 +89,7 @@ describe('appends', () => {
     using channel = new ApiChannel({ target: leader.address }, { credentials: ChannelCredentials.createInsecure() });
     const admin = channel.client(adminV1.AdminServiceDefinition);
     await admin.setRecordLimit({ recordBytesMax: 2 ** 20 });
-    const bytes = await connect({ servers: leader.address, insecure: true });
+    const bytes = await openDefaultLog({ servers: leader.address, insecure: true });
     const small = [bytes.append(Buffer.from('before'))];
     const large = bytes.append(Buffer.alloc(2 ** 21));
     small.push(bytes.append(Buffer.from('after')));
@@ -115,9 +118,9 @@ describe('appends', () => {
       );
     };
     await setLimit(2 ** 20);
-    await using client = await connect({ ...to(), deadline: '2min' });
-    await client.logs.create('photos', { replicas: 1 });
-    const photos = client.log('photos');
+    await using patient = await connect({ ...to(), deadline: '2min' });
+    await patient.logs.create('photos', { replicas: 1 });
+    const photos = patient.log('photos');
     const large = 'x'.repeat(2 ** 21);
     await photos.append('small');
     await expect(photos.append(large)).rejects.toMatchObject({ code: 'TOO_LARGE' });
@@ -129,7 +132,7 @@ describe('appends', () => {
   });
 
   test('refuses a record that cannot be appended, and accepts the next', async () => {
-    const bytes = await connect({ servers: cluster.addresses, insecure: true });
+    const bytes = await openDefaultLog({ servers: cluster.addresses, insecure: true });
     await expect(bytes.append(Buffer.alloc(2 ** 24))).rejects.toMatchObject({
       code: 'TOO_LARGE',
       outcome: 'not-applied',
@@ -158,11 +161,11 @@ describe('appends', () => {
   });
 
   test('reports a log that does not exist in every call', async () => {
-    await expect(connect({ ...to(), log: 'other' })).rejects.toMatchObject({
+    const other = client.log('other');
+    await expect(other.locate()).rejects.toMatchObject({
       code: 'LOG_NOT_FOUND',
       message: 'there is no log "other": create it with `commitlog log create other`',
     });
-    const other = await connect({ ...to(), log: 'other', lazy: true });
     await expect(other.append('x')).rejects.toMatchObject({ code: 'LOG_NOT_FOUND', outcome: 'not-applied' });
     await expect(other.get(0)).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
     await other.close();
@@ -171,7 +174,7 @@ describe('appends', () => {
 
 describe('a producer', () => {
   test('`ready` waits for room, and all records arrive in order', async () => {
-    const producer = (await connect({ ...to(), pendingBytesMax: 2 ** 21 })).producer();
+    const producer = (await openDefaultLog({ ...to(), pendingBytesMax: 2 ** 21 })).producer();
     const padding = '.'.repeat(1000);
     let most = 0;
     let first: Promise<Appended> | undefined;
@@ -284,7 +287,7 @@ describe('a reading', () => {
   });
 
   test('ends reads with CLOSED and acknowledges appends when the log is closed', async () => {
-    const other = await connect(to());
+    const other = await openDefaultLog(to());
     const waiting = other.read({ from: 'end', follow: true })[Symbol.asyncIterator]().next();
     const appended = other.append('at the last moment');
     await other.close();
@@ -299,7 +302,6 @@ describe('connecting', () => {
     [{ servers: [] }, /servers/],
     [{ servers: 'localhost' }, /host:port/],
     [{ servers: 'localhost:1', deadline: '0s' as const }, /deadline/],
-    [{ servers: 'localhost:1', log: '../x' }, /log/],
     [{ servers: 'localhost:1', insecure: false }, /tls/],
     [{ servers: 'localhost:1', insecure: false, tls: { ca: '/none', cert: '/none', key: '/none' } }, /tls/],
   ])('names the invalid setting: %j', async (settings, words) => {
@@ -320,7 +322,7 @@ describe('connecting', () => {
   });
 
   test('finds the other servers through one, and reads from followers', async () => {
-    const one = await connect({ ...to(), servers: [cluster.addresses[2]!], lazy: true });
+    const one = await openDefaultLog({ ...to(), servers: [cluster.addresses[2]!], lazy: true });
     await one.append('found');
     expect(one.cluster.servers).toHaveLength(3);
     expect(one.cluster.servers.filter(({ isLeader }) => isLeader)).toHaveLength(1);

@@ -6,6 +6,7 @@ import {
   type CommitlogError,
   connect,
   json,
+  type LogHandle,
   type Output,
   type ReadOptions,
   text,
@@ -34,7 +35,7 @@ async function recordsOf(log: string, options?: ReadOptions): Promise<string[]> 
 }
 
 /** A compacted log that has the offsets 1, 4 and 5. */
-async function withGaps(name: string): Promise<Commitlog<unknown>> {
+async function withGaps(name: string): Promise<LogHandle<unknown>> {
   await client.logs.create(name, { compact: true, contentType: 'application/json' });
   const log = client.log(name);
   await log.appendBatch(['a', 'b', 'a', 'c', 'a'].map((key, value) => ({ key, value })));
@@ -109,7 +110,7 @@ test('each result of the type Output has a value, as released programs expect', 
 
 test('a group writes no dead letter into a compacted log', async () => {
   await client.logs.create('letters', { compact: true });
-  await client.append(1, { key: 'a' });
+  await client.log('default').append(1, { key: 'a' });
   const errors: CommitlogError[] = [];
   const settings = { group: 'failing', logs: 'default', deadLetterLog: 'letters', maxAttempts: 1 };
   const group = client.consumer({ ...settings, on: { error: (error) => errors.push(error) } });
@@ -217,8 +218,12 @@ test.each<[string, string, () => Promise<unknown>]>([
   ['INVALID_ARGUMENT', 'no option "minage"', () => client.logs.create('x', { compact: { minage: '1h' } as never })],
   ['INVALID_ARGUMENT', 'from 0 up', () => client.logs.create('x', { compact: { tombstoneMs: -1 } })],
   ['INVALID_ARGUMENT', 'is not compacted', () => client.logs.compact('default')],
-  ['INVALID_ARGUMENT', 'the key to delete', () => client.delete(undefined as never)],
-  ['INVALID_ARGUMENT', 'a value, too', () => client.appendBatch([{ key: 'a', value: 1, tombstone: true }])],
+  ['INVALID_ARGUMENT', 'the key to delete', () => client.log('default').delete(undefined as never)],
+  [
+    'INVALID_ARGUMENT',
+    'a value, too',
+    () => client.log('default').appendBatch([{ key: 'a', value: 1, tombstone: true }]),
+  ],
   ['INVALID_ARGUMENT', 'maxBytes: expected', () => client.table('default', { maxBytes: '1GB' as never })],
   ['LOG_NOT_FOUND', 'there is no log', () => client.table('missing')],
   ['ABORTED', 'aborted', () => client.table('default', { signal: AbortSignal.abort() })],

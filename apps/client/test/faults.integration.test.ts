@@ -1,20 +1,22 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { until } from '@commitlog/simulation/test/until.js';
 import { afterEach, expect, test } from 'vitest';
-import { type Commitlog, type CommitlogError, connect, text } from '../src/index.js';
+import { type Commitlog, type CommitlogError, connect, type LogHandle, text } from '../src/index.js';
 import { LoadPace } from './load-pace.js';
 import { SimulatedTime } from './simulated-time.js';
 
 let cluster: TestCluster;
-let log: Commitlog<string>;
+let client: Commitlog<string>;
+let log: LogHandle<string>;
 
 async function given(deadlineMs = 120_000): Promise<void> {
   cluster = await createTestCluster({ nodes: 3 });
-  log = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: `${deadlineMs}ms` });
+  client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: `${deadlineMs}ms` });
+  log = client.log('default');
 }
 
 afterEach(async () => {
-  await log.close();
+  await client.close();
   // Nodes that stop together try to hand over to each other until their timeout.
   for (const node of [...cluster.agents.keys()]) await cluster.stopNode(node);
   await cluster.stop();
@@ -88,7 +90,7 @@ test('keeps each record once and in order when the leader stops under load', asy
 
 test('many logs keep each record once and in order while one server after the other restarts', async () => {
   await given();
-  const { partitions } = await log.partitioned('many', 20);
+  const { partitions } = await client.partitioned('many', 20);
   const pace = new LoadPace();
   const counts = partitions.map(() => 0);
   let isOver = false;
@@ -127,15 +129,15 @@ test('many logs keep each record once and in order while one server after the ot
 
 test('a read does not continue in a new log with the name of its own', async () => {
   cluster = await createTestCluster({ nodes: 1 });
-  log = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: '2min' });
+  client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: '2min' });
   const fill = async (...values: string[]): Promise<void> => {
-    await log.logs.create('orders');
-    for (const value of values) await log.log('orders').producer().append(value);
+    await client.logs.create('orders');
+    for (const value of values) await client.log('orders').producer().append(value);
   };
   await fill('old 0');
-  const reading = log.log('orders').read({ follow: true })[Symbol.asyncIterator]();
+  const reading = client.log('orders').read({ follow: true })[Symbol.asyncIterator]();
   expect((await reading.next()).value).toMatchObject({ value: 'old 0' });
-  await log.logs.delete('orders');
+  await client.logs.delete('orders');
   await fill('new 0', 'new 1');
   // The stream breaks before the server has told the reader about the deletion.
   await cluster.stopNode('n1');
@@ -186,7 +188,7 @@ test('settles every call within its deadline while the cluster is down (ioredis 
   // after it.
   const either = expect.stringMatching(/^(not-applied|unknown)$/);
   expect(outcomes).toEqual([either, 'not-applied', undefined, either]);
-  await time.within(0, log.close());
+  await time.within(0, client.close());
 });
 
 async function leading(): Promise<{ readonly nodeId: string }> {

@@ -5,14 +5,15 @@ import { connect, json } from '../src/index.js';
 
 it('shares records with a Kafka client: key, headers, time and null values', async () => {
   const cluster = await createTestCluster({ nodes: 1, kafka: true });
-  const log = await connect({ servers: cluster.addresses, insecure: true, deadline: '1min' });
+  const client = await connect({ servers: cluster.addresses, insecure: true, deadline: '1min' });
+  const log = client.log('default');
   const kafka = new Kafka({ brokers: cluster.kafkaBrokers, logLevel: logLevel.NOTHING, connectionTimeout: 30_000 });
   const [producer, consumer] = [
     kafka.producer({ idempotent: true }),
     kafka.consumer({ groupId: 'g', maxWaitTimeInMs: 100 }),
   ];
   onTestFinished(async () => {
-    await Promise.all([producer.disconnect(), consumer.disconnect(), log.close()]);
+    await Promise.all([producer.disconnect(), consumer.disconnect(), client.close()]);
     await cluster.stop();
   });
   await producer.connect();

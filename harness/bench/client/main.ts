@@ -12,7 +12,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { logV1 } from '@commitlog/api';
-import { type Commitlog, connect } from '@commitlog/client';
+import { connect, type LogHandle } from '@commitlog/client';
 import { integer, readFlags } from '../../../scripts/kit/flags.js';
 import { keepInFlight, rateSince } from '../../../scripts/kit/load.js';
 import { printResult, stepPrinter } from '../../../scripts/kit/output.js';
@@ -37,7 +37,8 @@ exitOnInterrupt();
 const cluster = await ProcessCluster.launch({ flags: withoutElections });
 await cluster.untilAllVote();
 const settings = sdkSettingsOf(cluster);
-const log = await connect(settings);
+const client = await connect(settings);
+const log = client.log('default');
 const leader = await cluster.leader();
 const raw = new RawReader(cluster, leader);
 say('warming up');
@@ -67,7 +68,7 @@ for (let round = 0; round < flags.rounds; round += 1) {
     `round ${round + 1}: reading ${reads.at(-1)} records/s, by batches ${batchReads.at(-1)}, bare ${rawReads.at(-1)}`,
   );
 }
-await log.close();
+await client.close();
 const result = {
   singlesInFlight1000PerSecond: median(sdk),
   oneAtATimeP50Ms: median(sdkP50),
@@ -84,11 +85,11 @@ printResult(flags, result);
 await cluster.stop();
 
 /** A thousand callers, each with one append in flight. */
-async function singles(log: Commitlog, ms: number): Promise<number> {
+async function singles(log: LogHandle, ms: number): Promise<number> {
   return Math.round((await keepInFlight({ inFlight: 1000, ms }, () => log.append(value))).perSecond);
 }
 
-async function oneAtATime(log: Commitlog, ms: number): Promise<number> {
+async function oneAtATime(log: LogHandle, ms: number): Promise<number> {
   const latencies = new Latencies();
   await keepInFlight({ inFlight: 1, ms }, () => log.append(value), latencies);
   return latencies.summary(3).p50Ms;
@@ -98,7 +99,7 @@ function bareAppends(recordsPerBatch: number, inFlight: number, ms: number): Ret
   return appendRaw(cluster.client(leader, logV1.LogDefinition), { recordsPerBatch, inFlight, ms });
 }
 
-async function readRecords(log: Commitlog, count: number): Promise<number> {
+async function readRecords(log: LogHandle, count: number): Promise<number> {
   const beganMs = performance.now();
   let [found, bytes] = [0, 0];
   for await (const record of log.read({ from: { last: count }, limit: count, consistency: 'linearizable' })) {
@@ -108,7 +109,7 @@ async function readRecords(log: Commitlog, count: number): Promise<number> {
   return rateOf(found, bytes, count, beganMs);
 }
 
-async function readBatches(log: Commitlog, count: number): Promise<number> {
+async function readBatches(log: LogHandle, count: number): Promise<number> {
   const beganMs = performance.now();
   let [found, bytes] = [0, 0];
   for await (const batch of log.read({ from: { last: count }, limit: count, consistency: 'linearizable' }).batches()) {
@@ -127,7 +128,7 @@ function rateOf(found: number, bytes: number, count: number, beganMs: number): n
  * A producer, and a reader with a tenth of its rate. Returns how much memory this process and the
  * largest server gained.
  */
-async function slowReader(log: Commitlog, bytes: number): Promise<{ growthMb: number; serverGrowthMb: number }> {
+async function slowReader(log: LogHandle, bytes: number): Promise<{ growthMb: number; serverGrowthMb: number }> {
   say(`writing ${Math.round(bytes / megabyte)} MB past a slow reader`);
   const producer = log.producer();
   const large = Buffer.alloc(16_384, 'y');

@@ -21,7 +21,8 @@ export const commitlog: Peer = {
 
 /** The SDK, connected to a running cluster. */
 async function connectCommitlog(cluster: ProcessCluster): Promise<PeerClient> {
-  const log = await connectSdk(cluster);
+  const client = await connectSdk(cluster);
+  const log = client.log('default');
   const producer = log.producer();
   return {
     append: () => log.append(value),
@@ -35,6 +36,6 @@ async function connectCommitlog(cluster: ProcessCluster): Promise<PeerClient> {
       for await (const _ of log.read({ from: 'start', limit })) found += 1;
       if (found !== limit) throw new Error(`expected to read ${limit} records, got ${found}`);
     },
-    clear: async () => log.logs.trim('default', { before: (await log.append(value)).offset }),
+    clear: async () => client.logs.trim('default', { before: (await log.append(value)).offset }),
   };
 }

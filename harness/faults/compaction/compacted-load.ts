@@ -1,7 +1,7 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { logsV1 } from '@commitlog/api';
-import type { Commitlog, NewRecord, Tombstone } from '@commitlog/client';
+import type { Commitlog, LogHandle, NewRecord, Tombstone } from '@commitlog/client';
 import { batchBytesMaxLargest, batches, isTombstone, records } from '@commitlog/record';
 import { leaderOf } from '../../cluster/log-leader.js';
 import type { NodeProcess, ProcessCluster } from '../../cluster/process-cluster.js';
@@ -44,7 +44,7 @@ const shownMax = 20;
 export class CompactedLoad {
   readonly #cluster: ProcessCluster;
   readonly #sdk: Commitlog;
-  readonly #log: Commitlog;
+  readonly #log: LogHandle;
   readonly #history = new KeyHistory();
   readonly #faults: KeyFault[] = [];
   #table: TableProcess | undefined;

@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Commitlog } from '@commitlog/client';
+import type { LogHandle } from '@commitlog/client';
 import { showProgress } from '../../../scripts/kit/output.js';
 import { catalogLeaderOf, leaderOf } from '../../cluster/log-leader.js';
 import type { NodeProcess, ProcessCluster } from '../../cluster/process-cluster.js';
@@ -88,7 +88,7 @@ async function disturb(cluster: ProcessCluster, workers: WorkerProcesses, histor
 }
 
 /** Appends up to 200 jobs per second until the signal, and returns them. */
-async function appendJobs(queue: Commitlog<Job>, signal: AbortSignal): Promise<Job[]> {
+async function appendJobs(queue: LogHandle<Job>, signal: AbortSignal): Promise<Job[]> {
   const jobs: Job[] = [];
   while (!signal.aborted) {
     const batch = Array.from({ length: 20 }, (_, at) => jobAt(jobs.length + at));

@@ -1,13 +1,13 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { adminV1 } from '@commitlog/api';
-import type { Commitlog } from '@commitlog/client';
+import type { LogHandle } from '@commitlog/client';
 import { expect, it, onTestFinished } from 'vitest';
 import { ProcessCluster } from '../../cluster/process-cluster.js';
 import { connectSdk } from '../../cluster/sdk.js';
 import { until } from '../../cluster/waiting.js';
 
-async function valuesOf(log: Commitlog): Promise<string[]> {
+async function valuesOf(log: LogHandle): Promise<string[]> {
   const values: string[] = [];
   for await (const { value } of log.read({ from: 'start' })) values.push(Buffer.from(value).toString());
   return values;
@@ -22,7 +22,7 @@ it('a single node names its damaged snapshot, and serves all logs once that is r
   const before = await connectSdk(cluster, { deadlineMs: 30_000 });
   await before.logs.create('orders', {});
   await before.log('orders').append(Buffer.from('order'));
-  for (const value of ['tea', 'milk']) await before.append(Buffer.from(value));
+  for (const value of ['tea', 'milk']) await before.log('default').append(Buffer.from(value));
   await before.close();
   await cluster.client(node, adminV1.AdminServiceDefinition).trimLog({ log: '', beforeOffset: 1n });
   const path = join(cluster.dataDir('n1'), 'logs/default/SNAPSHOT');
@@ -38,8 +38,8 @@ it('a single node names its damaged snapshot, and serves all logs once that is r
   await cluster.start(node);
   const after = await connectSdk(cluster, { deadlineMs: 30_000 });
   onTestFinished(() => after.close());
-  for (const log of [after, after.log('orders')]) await log.append(Buffer.from('next'));
-  expect(await valuesOf(after)).toEqual(['milk', 'next']);
+  for (const log of [after.log('default'), after.log('orders')]) await log.append(Buffer.from('next'));
+  expect(await valuesOf(after.log('default'))).toEqual(['milk', 'next']);
   expect(await valuesOf(after.log('orders'))).toEqual(['order', 'next']);
   await expect.poll(logged, { timeout: 10_000 }).toContain('This replica has forgotten the producers');
 });

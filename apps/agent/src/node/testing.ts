@@ -52,8 +52,8 @@ export interface TestCluster {
  *
  * ```ts
  * const cluster = await createTestCluster();
- * const log = await connect({ servers: cluster.addresses, insecure: true });
- * await log.close();
+ * const client = await connect({ servers: cluster.addresses, insecure: true });
+ * await client.close();
  * await cluster.stop();
  * ```
  *

@@ -25,8 +25,8 @@ it('the SDK and a test cluster store long batches without native code', async ()
 
     const cluster = await createTestCluster({ nodes: 1 });
     const client = await connect({ servers: cluster.addresses, insecure: true, deadline: '120s' });
-    const { offset } = await client.append(crypto.getRandomValues(Buffer.alloc(10_000)));
-    console.log((await client.get(offset)).value.length);
+    const { offset } = await client.log('default').append(crypto.getRandomValues(Buffer.alloc(10_000)));
+    console.log((await client.log('default').get(offset)).value.length);
     await client.close();
     await cluster.stop();
   `;

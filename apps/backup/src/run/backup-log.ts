@@ -1,5 +1,5 @@
 import { ApiError } from '@commitlog/api';
-import type { Commitlog, CommitlogError, RecordBatch } from '@commitlog/client';
+import type { CommitlogError, LogHandle, RecordBatch } from '@commitlog/client';
 import { batchBytesMaxLargest, compressBatch, encodeBatch, encodeBlank, stampBatch } from '@commitlog/record';
 import { hasErrorCode } from '@commitlog/runtime';
 import type { OpenBackup } from '../backup-place.js';
@@ -132,7 +132,7 @@ export class BackupLog {
    * @throws BrokenOff unless the log continues this backup; UnreadableRecords; BackupError
    *   `wrong-file`
    */
-  async update(log: Commitlog, options: UpdateOptions): Promise<Update> {
+  async update(log: LogHandle, options: UpdateOptions): Promise<Update> {
     const { logId, sourceId, consistency, untilOffset = Number.POSITIVE_INFINITY, signal, onBatch } = options;
     await this.#requireContinuedBy(log, options);
     if (sourceId !== undefined && sourceId !== this.#writer.sourceId) await this.#writer.saveSourceId(sourceId);
@@ -185,7 +185,7 @@ export class BackupLog {
   }
 
   /** Replaces damaged batches, as far as the cluster still has their records. */
-  async #repair(log: Commitlog, { logId, repairs, signal }: UpdateOptions): Promise<Repair> {
+  async #repair(log: LogHandle, { logId, repairs, signal }: UpdateOptions): Promise<Repair> {
     let repaired = 0;
     const damage: string[] = [];
     for (const file of await this.#writer.damage({ readsAll: repairs, signal })) {
@@ -222,7 +222,7 @@ export class BackupLog {
    * Checks that a log has the last record of this backup, and that none is missing in between. The
    * id decides only if that record was trimmed, because a restored log has a new id.
    */
-  async #requireContinuedBy(log: Commitlog, options: UpdateOptions): Promise<void> {
+  async #requireContinuedBy(log: LogHandle, options: UpdateOptions): Promise<void> {
     const { logId, sourceId } = options;
     if (this.isEmpty) return await this.#requireEndReachedBy(log, logId);
     const { start, tail } = this.#writer;
@@ -241,7 +241,7 @@ export class BackupLog {
   }
 
   /** The server checks that no record before the end of this copy is later than its last one. */
-  async #requireLineageOf(log: Commitlog, { logId, signal }: UpdateOptions): Promise<void> {
+  async #requireLineageOf(log: LogHandle, { logId, signal }: UpdateOptions): Promise<void> {
     const { term, appendTime, nextOffset: offset } = this.#writer.tail;
     const from = { offset, lineage: `${term}-${Math.max(0, appendTime)}` };
     try {
@@ -255,7 +255,7 @@ export class BackupLog {
   }
 
   /** Refuses a log that would lower the stored end, because a restore would then reuse offsets. */
-  async #requireEndReachedBy(log: Commitlog, logId: string | undefined): Promise<void> {
+  async #requireEndReachedBy(log: LogHandle, logId: string | undefined): Promise<void> {
     if (this.nextOffset === 0) return;
     await stampAt(this.nextOffset - 1, log, logId).catch((error: CommitlogError) => {
       const { code, start = 0, end = 0, archive } = error;
@@ -303,7 +303,7 @@ export class BackupLog {
 /** The term and the append time of the record or the blank at an offset. @throws as `get` does */
 async function stampAt(
   offset: number,
-  log: Commitlog,
+  log: LogHandle,
   logId: string | undefined,
 ): Promise<Pick<RecordBatch<Uint8Array>, 'term' | 'timeMs'>> {
   try {

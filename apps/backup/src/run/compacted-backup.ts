@@ -1,5 +1,5 @@
 import { ApiError } from '@commitlog/api';
-import type { Commitlog, CommitlogError, Reading, RecordBatch } from '@commitlog/client';
+import type { CommitlogError, LogHandle, Reading, RecordBatch } from '@commitlog/client';
 import type { LogPosition } from '@commitlog/log';
 import {
   type CompactionView,
@@ -51,7 +51,7 @@ export class CompactedBackup {
    * @throws BrokenOff unless the log continues this backup; ApiError `UNAVAILABLE` if no copy can
    *   be completed; BackupError `wrong-file`
    */
-  async update(log: Commitlog, options: Options): Promise<Update> {
+  async update(log: LogHandle, options: Options): Promise<Update> {
     const old = this.#writer.isNew ? undefined : await this.#openCopy(options);
     const { listedEnd = 0 } = options;
     if (old && endOf(old) > listedEnd) this.#hasBlanks = await this.#writer.hasBlanksFrom(listedEnd);
@@ -87,7 +87,7 @@ export class CompactedBackup {
    *
    * @returns `undefined` if the log must be copied again
    */
-  async #extend(old: CopySummary, log: Commitlog, options: Options): Promise<Copied | undefined> {
+  async #extend(old: CopySummary, log: LogHandle, options: Options): Promise<Copied | undefined> {
     const { head, last, isDamaged } = old;
     const isSameLog = head?.logId === options.logId;
     const withoutLast = (): undefined => {
@@ -130,7 +130,7 @@ export class CompactedBackup {
   }
 
   /** Writes a new copy after the old one, verifies it, and only then removes the old one. */
-  async #replace(old: CopySummary | undefined, log: Commitlog, options: Options): Promise<Copied> {
+  async #replace(old: CopySummary | undefined, log: LogHandle, options: Options): Promise<Copied> {
     // A trim frees only whole segments or objects.
     await this.#writer.seal();
     const oldEnd = old === undefined ? 0 : endOf(old);
@@ -226,7 +226,7 @@ export class CompactedBackup {
 }
 
 /** Stubs have the source headers from which a restore takes the cursors of `transform`. */
-function read(log: Commitlog, from: 'start' | { readonly offset: number }, options: Options): Reading<Uint8Array> {
+function read(log: LogHandle, from: 'start' | { readonly offset: number }, options: Options): Reading<Uint8Array> {
   const { logId, consistency, endsAtStableEnd, signal } = options;
   const until = { endsAtStableEnd, ...(consistency && { consistency }) };
   return log.read({ from, logId, withStubs: true, withBlanks: true, signal, ...until });

@@ -1,5 +1,5 @@
 import { isRehearsalId } from '@commitlog/api';
-import type { Commitlog, LogDescription } from '@commitlog/client';
+import type { LogDescription, LogHandle } from '@commitlog/client';
 import type { BackedUpLog, BackupContents } from '../backup-contents.js';
 import { BrokenOff } from './backup-log.js';
 
@@ -9,7 +9,7 @@ import { BrokenOff } from './backup-log.js';
  * @returns no id for `default`, and from a server of an earlier release
  */
 export async function identify(
-  log: Commitlog,
+  log: LogHandle,
   signal: AbortSignal,
 ): Promise<{ readonly logId?: string | undefined; readonly isCompacted: boolean; readonly isPartitioned: boolean }> {
   const reading = log.read({ from: 'end', consistency: 'committed', forkSource: true, signal });

@@ -1,4 +1,4 @@
-import type { Commitlog, CommitlogError, LogDescription } from '@commitlog/client';
+import type { Commitlog, CommitlogError, LogDescription, LogHandle } from '@commitlog/client';
 import { type BackedUpLog, directoriesOf, ownStartOf } from '../backup-contents.js';
 import { copyNamed, type OpenBackup } from '../backup-place.js';
 import { BackupError } from '../errors.js';
@@ -61,7 +61,7 @@ export async function updateLog(toUpdate: LogToUpdate, components: LogUpdateComp
 
 /** A copy has no gaps. So the records after a lost archived object go to another directory. */
 async function copyRecords(
-  source: Commitlog,
+  source: LogHandle,
   toUpdate: LogToUpdate,
   components: LogUpdateComponents,
 ): Promise<Pick<BackedUpLog, 'unreadable'> & { readonly directory: string; readonly update: Update }> {
@@ -107,7 +107,7 @@ async function copyRecords(
 }
 
 /** Passes the lost objects that follow each other. */
-async function firstReadable(source: Commitlog, from: number, { log, signal }: LogToUpdate): Promise<number> {
+async function firstReadable(source: LogHandle, from: number, { log, signal }: LogToUpdate): Promise<number> {
   for (let offset = from; ;) {
     try {
       await source.get(offset, { logId: log.id, forkSource: true, signal });

@@ -1,4 +1,4 @@
-import type { Commitlog, LogDescription } from '@commitlog/client';
+import type { Commitlog, LogDescription, LogHandle } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
 import { type BackedUpLog, type BackupContents, onlyDirectory } from '../backup-contents.js';
 import { type BackupChange, type BackupPlace, type OpenBackup, onlyCopy } from '../backup-place.js';
@@ -80,7 +80,7 @@ export async function updateOneLog(place: BackupPlace, client: Commitlog, option
 }
 
 /** After a failure, the copy still takes the records that it can get, and then fails itself. */
-async function hasAwaitedTransactions(log: Commitlog, { logId, signal, transactions }: Options): Promise<boolean> {
+async function hasAwaitedTransactions(log: LogHandle, { logId, signal, transactions }: Options): Promise<boolean> {
   try {
     await transactions.waitFor(log, logId, await askEnd(log, { logId, consistency: 'linearizable', signal }));
     return true;
@@ -116,7 +116,7 @@ async function lastPoint(place: BackupPlace, { onWarning }: Options): Promise<Ba
   return undefined;
 }
 
-async function copy(log: Commitlog, open: OpenBackup, options: UpdateOptions): Promise<Update> {
+async function copy(log: LogHandle, open: OpenBackup, options: UpdateOptions): Promise<Update> {
   const backup = await BackupLog.open(onlyCopy, open);
   try {
     const update = await backup.update(log, options);

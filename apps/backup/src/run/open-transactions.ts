@@ -1,5 +1,5 @@
 import { type BlockingTransaction, readBlocked } from '@commitlog/api';
-import type { Commitlog, ReadOptions } from '@commitlog/client';
+import type { LogHandle, ReadOptions } from '@commitlog/client';
 import { type Clock, sleep } from '@commitlog/runtime';
 
 /*
@@ -34,7 +34,7 @@ const overdueMs = 90_000;
 
 /** Does not wait for a transaction. */
 export async function askEnd(
-  log: Commitlog,
+  log: LogHandle,
   options: Pick<ReadOptions, 'logId' | 'consistency' | 'signal'>,
 ): Promise<LogEnd> {
   const reading = log.read({ ...options, from: 'end', forkSource: true, endsAtStableEnd: true });
@@ -59,7 +59,7 @@ export class OpenTransactions {
    *
    * @throws ApiError `DEADLINE_EXCEEDED` if a transaction outlasts its timeout; CommitlogError
    */
-  async waitFor(log: Commitlog, logId: string | undefined, end: LogEnd): Promise<void> {
+  async waitFor(log: LogHandle, logId: string | undefined, end: LogEnd): Promise<void> {
     const { clockErrorMs, signal } = this.#settings;
     const { clock } = this.#with;
     const beganMs = clock.monotonicMs();

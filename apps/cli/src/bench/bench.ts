@@ -1,4 +1,4 @@
-import type { Commitlog } from '@commitlog/client';
+import type { LogHandle } from '@commitlog/client';
 import { Progress } from '../presentation/progress.js';
 import { count } from '../presentation/quantity.js';
 import type { World } from '../world.js';
@@ -32,7 +32,7 @@ export interface BenchResult {
 
 /** @throws CommitlogError, CommandError `interrupted` */
 export async function bench(
-  logs: readonly Commitlog[],
+  logs: readonly LogHandle[],
   { what, records, warmUp, size, inFlight, rate, verify }: BenchSettings,
   signal: AbortSignal,
   { err, clock, random }: World,

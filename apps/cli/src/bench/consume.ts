@@ -1,4 +1,4 @@
-import type { Commitlog, ReadFrom } from '@commitlog/client';
+import type { LogHandle, ReadFrom } from '@commitlog/client';
 import type { Clock } from '@commitlog/runtime';
 import { Latencies } from './latencies.js';
 import { type Measured, measured, type Watch } from './measured.js';
@@ -6,7 +6,7 @@ import type { Payload } from './payload.js';
 
 /** Records of a log, or of one partition. */
 export interface LogRange {
-  readonly log: Commitlog;
+  readonly log: LogHandle;
   readonly from: ReadFrom;
   readonly limit: number;
 }

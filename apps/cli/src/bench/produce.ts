@@ -1,4 +1,4 @@
-import type { Commitlog } from '@commitlog/client';
+import type { LogHandle } from '@commitlog/client';
 import { type Clock, untilAborted } from '@commitlog/runtime';
 import { pause, requireGoing } from '../pause.js';
 import type { LogRange } from './consume.js';
@@ -31,7 +31,7 @@ export interface Produced extends Measured {
  * @throws CommitlogError the first failure; CommandError `interrupted`
  */
 export async function produce(
-  logs: readonly Commitlog[],
+  logs: readonly LogHandle[],
   { payload, from, records, inFlight, rate, signal }: ProduceSettings,
   { clock, watch }: { readonly clock: Clock; readonly watch: Watch },
 ): Promise<Produced> {

@@ -9,7 +9,7 @@ import { CommandError, exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { bytes, integer } from '../kinds.js';
 import { LocalCluster } from '../local-cluster/local-cluster.js';
-import { type LogClientOptions, withConnect, withLogFlags } from '../log-client.js';
+import { type LogClientOptions, openTarget, withConnect, withLogFlags } from '../log-client.js';
 import { facts } from '../presentation/facts.js';
 import { count, some } from '../presentation/quantity.js';
 import { numeric, table } from '../presentation/table.js';
@@ -136,8 +136,8 @@ async function measure(
   const { world } = invocation;
   const durability = await durabilityOf(connection, world, directory);
   await withConnect(connection, invocation, async (connect, signal) => {
-    const client = await connect({ log });
-    const result = await bench(client.foundPartitions?.partitions ?? [client], settings, signal, world);
+    const target = await openTarget(await connect({ lazy: true }), log, signal);
+    const result = await bench(target.partitioned?.partitions ?? [target.log], settings, signal, world);
     if (result.verified === false) invocation.status = exitStatus.negative;
     const json = { ...settings, ...result, durability, environment: world.machine() };
     invocation.print({ json, text: inWords(settings, result, durability, invocation) });

@@ -1,14 +1,14 @@
 import { lettersNameOf, partitionName, sourceNameOf } from '@commitlog/api';
 import { identify } from '@commitlog/backup/internal';
-import type { Commitlog, ReadFrom } from '@commitlog/client';
+import type { LogHandle, ReadFrom } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
 import { type Command, Option } from 'commander';
-import { connectionOf, withConnection } from '../connection.js';
+import { withConnection } from '../connection.js';
 import { CommandError } from '../errors.js';
 import { consumeGroup, type MemberOptions } from '../groups/consume-group.js';
 import type { Invocation } from '../invocation.js';
 import { integer, listOf, nonEmpty } from '../kinds.js';
-import { type LogClientOptions, withClient, withConnect, withLogFlags } from '../log-client.js';
+import { type LogClientOptions, openTarget, type Target, withClient, withLogFlags } from '../log-client.js';
 import { findPartitioned, partitionNames } from '../log-lists.js';
 import { requireGoing } from '../pause.js';
 import { delimiterOption } from '../records/delimiter.js';
@@ -132,20 +132,23 @@ async function consumeAsMember(
 }
 
 function consume(options: ReadingFrom, invocation: Invocation): Promise<void> {
-  return withConnect(connectionOf(options, invocation), invocation, async (connect, signal) => {
-    const log = await connect({ log: options.log });
-    const parts = await partsOf(log, signal);
+  return withClient(options, invocation, async (client, signal) => {
+    const target = await openTarget(client, options.log, signal);
+    const parts = await partsOf(target, signal);
     if (parts !== undefined) refuseOffset(options.from, parts);
-    await print(log, { ...options, isOneLog: parts === undefined }, signal, invocation);
+    await print(target.log, { ...options, isOneLog: parts === undefined }, signal, invocation);
   });
 }
 
 /** The partitions or dead-letter logs that a name stands for; `undefined` for a plain log. */
-async function partsOf(log: Commitlog, signal: AbortSignal): Promise<readonly string[] | undefined> {
-  if (log.foundPartitions !== undefined) return log.foundPartitions.partitions.map(({ name }) => name);
+async function partsOf(
+  { client, log, partitioned }: Target,
+  signal: AbortSignal,
+): Promise<readonly string[] | undefined> {
+  if (partitioned !== undefined) return partitioned.partitions.map(({ name }) => name);
   const sourceName = sourceNameOf(log.name);
   if (sourceName === undefined || !(await identify(log, signal)).isPartitioned) return undefined;
-  const source = await untilAborted(findPartitioned(log.logs, sourceName), signal);
+  const source = await untilAborted(findPartitioned(client.logs, sourceName), signal);
   return source && partitionNames(source).map(lettersNameOf);
 }
 
@@ -157,7 +160,7 @@ function refuseOffset(from: ReadFrom, logs: readonly string[]): void {
 }
 
 async function print(
-  log: Commitlog,
+  log: LogHandle,
   options: ReadingFrom & { readonly isOneLog: boolean },
   interruption: AbortSignal,
   { world: { out }, format }: Invocation,

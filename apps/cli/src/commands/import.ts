@@ -1,12 +1,11 @@
 import { ApiError } from '@commitlog/api';
-import type { Commitlog } from '@commitlog/client';
+import type { LogHandle } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
 import type { Command } from 'commander';
-import { connectionOf } from '../connection.js';
 import { CommandError, exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { integer } from '../kinds.js';
-import { type LogClientOptions, withConnect, withLogFlags } from '../log-client.js';
+import { type LogClientOptions, openTarget, type Target, withClient, withLogFlags } from '../log-client.js';
 import { importedUpTo, offsetHeader } from '../older-log/imported.js';
 import { OlderLog } from '../older-log/older-log.js';
 import { requireGoing } from '../pause.js';
@@ -51,9 +50,10 @@ async function importDirectory(dir: string, options: ImportOptions, invocation: 
   const { first, records } = await checked(source, options, progress).finally(() => progress.end());
   if (first === undefined)
     throw new CommandError('wrong-file', `${source.dir}: there are no records to import`, { path: source.dir });
-  await withConnect(connectionOf(options, invocation), invocation, async (connect, signal) => {
-    const log = await connect({ log: options.log });
-    requireOneLog(log);
+  await withClient(options, invocation, async (client, signal) => {
+    const target = await openTarget(client, options.log, signal);
+    requireOneLog(target);
+    const { log } = target;
     const imported = await append(source, { log, signal, progress, records }, options).finally(() => progress.end());
     const { appended, found } = imported;
     const isWhole = appended + found === records;
@@ -68,9 +68,9 @@ async function importDirectory(dir: string, options: ImportOptions, invocation: 
 }
 
 /** The records have no keys, so several partitions would not keep their order. */
-function requireOneLog({ name, foundPartitions }: Commitlog): void {
-  if (foundPartitions === undefined) return;
-  const { partitions } = foundPartitions;
+function requireOneLog({ name, partitioned }: Target): void {
+  if (partitioned === undefined) return;
+  const { partitions } = partitioned;
   const message = `"${name}" has the partitions "${partitions[0]!.name}" to "${partitions.at(-1)!.name}", and an import needs one log: name a partition in --log`;
   throw new ApiError('LOG_NOT_FOUND', message);
 }
@@ -92,7 +92,7 @@ async function checked(
 }
 
 interface Work {
-  readonly log: Commitlog;
+  readonly log: LogHandle;
   readonly signal: AbortSignal;
   readonly progress: Progress;
   readonly records: number;

@@ -1,5 +1,5 @@
 import type { Buffer } from 'node:buffer';
-import type { Commitlog } from '@commitlog/client';
+import type { LogHandle } from '@commitlog/client';
 
 /** An acknowledged append. */
 export interface Acknowledged {
@@ -21,7 +21,7 @@ export interface Count {
  * Reads the whole log, and counts missing and additional records. Expects that every append was
  * acknowledged and that no other client appended.
  */
-export async function countIn(log: Commitlog, acknowledged: readonly Acknowledged[]): Promise<Count> {
+export async function countIn(log: LogHandle, acknowledged: readonly Acknowledged[]): Promise<Count> {
   const expected = new Map(acknowledged.map(({ offset, value }) => [offset, value]));
   let [found, duplicated] = [0, 0];
   for await (const { offset, value } of log.read({ consistency: 'linearizable' })) {

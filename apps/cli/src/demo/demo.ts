@@ -1,4 +1,4 @@
-import type { Commitlog, Position } from '@commitlog/client';
+import type { LogHandle, Position } from '@commitlog/client';
 import { LocalCluster, type LocalNode } from '../local-cluster/local-cluster.js';
 import { pause, requireGoing } from '../pause.js';
 import type { World } from '../world.js';
@@ -106,7 +106,8 @@ class Demo {
     }
     const { connect } = await import('@commitlog/client');
     const { servers, tls, deadlineMs } = this.#cluster.connection();
-    const log = await connect({ servers, tls: tls!, deadline: `${deadlineMs}ms` });
+    const client = await connect({ servers, tls: tls!, deadline: `${deadlineMs}ms` });
+    const log = client.log('default');
     try {
       await this.#beat(signal);
       const text = await this.#appendText(log);
@@ -127,11 +128,11 @@ class Demo {
       if (this.#settings.isKept) await this.#restart(leader);
       return outcome;
     } finally {
-      await log.close();
+      await client.close();
     }
   }
 
-  async #appendText(log: Commitlog): Promise<Acknowledged[]> {
+  async #appendText(log: LogHandle): Promise<Acknowledged[]> {
     const beganMs = this.#world.clock.monotonicMs();
     const { pieces, lines } = cutLines(this.#settings.text, recordBytesMax);
     const producer = log.producer();

@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import type { Commitlog } from '@commitlog/client';
+import type { LogHandle } from '@commitlog/client';
 import type { Clock } from '@commitlog/runtime';
 import { pause, requireGoing } from '../pause.js';
 import type { Acknowledged } from './count.js';
@@ -25,7 +25,7 @@ export interface Failover {
  * client's deadline
  */
 export async function appendThrough(
-  log: Commitlog,
+  log: LogHandle,
   { killLeader, clock, signal }: { killLeader: () => Promise<void>; clock: Clock; signal: AbortSignal },
 ): Promise<Failover> {
   const acknowledged: Acknowledged[] = [];

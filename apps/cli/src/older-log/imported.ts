@@ -1,4 +1,4 @@
-import type { Commitlog } from '@commitlog/client';
+import type { LogHandle } from '@commitlog/client';
 import { CommandError } from '../errors.js';
 import { requireGoing } from '../pause.js';
 import type { OlderLog } from './older-log.js';
@@ -17,7 +17,7 @@ export function offsetHeader(name: string): string {
  */
 export async function importedUpTo(
   source: OlderLog,
-  log: Commitlog,
+  log: LogHandle,
   { name, signal }: { readonly name: string; readonly signal: AbortSignal },
 ): Promise<number> {
   const header = offsetHeader(name);

@@ -118,9 +118,8 @@ function isNull(value: Buffer): boolean {
 }
 
 /** @returns `undefined` if that is unknown */
-async function isCompacted({ log: client, partitioned }: Target): Promise<boolean | undefined> {
-  const { name, logs } = partitioned?.partitions[0] ?? client;
+async function isCompacted({ client, name, partitioned }: Target): Promise<boolean | undefined> {
   // The records are in the log, also if the catalog does not answer.
-  const log = await findLog(logs, name).catch(() => undefined);
+  const log = await findLog(client.logs, partitioned?.partitions[0]?.name ?? name).catch(() => undefined);
   return log && log.compaction !== undefined;
 }

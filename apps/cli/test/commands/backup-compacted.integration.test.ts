@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { BackupLog } from '@commitlog/backup/internal';
-import { type Commitlog, CommitlogError, type LogSettings, text } from '@commitlog/client';
+import { type Commitlog, CommitlogError, type LogHandle, type LogSettings, text } from '@commitlog/client';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { lastLine, scratch, typed } from '../command-line.js';
 import { type StartedNode, startedAt } from '../restored-node.js';
@@ -69,10 +69,10 @@ async function withLog(settings: LogSettings = { compact: { tombstoneMs: 0 } }) 
 
 /** Calls a function after each batch that a backup reads from the log's start. */
 function duringCopies(client: Commitlog<string>, act: () => Promise<void>) {
-  const handles: Commitlog = Object.getPrototypeOf(client);
+  const handles: LogHandle = Object.getPrototypeOf(client.log('default'));
   // oxlint-disable-next-line typescript/unbound-method -- it is called with its object below
   const { read } = handles;
-  const spy = vi.spyOn(handles, 'read').mockImplementation(function (this: Commitlog, options) {
+  const spy = vi.spyOn(handles, 'read').mockImplementation(function (this: LogHandle, options) {
     const reading = read.call(this, options);
     if (options?.from !== 'start' || !options.withStubs) return reading;
     const batches = reading.batches();
@@ -222,7 +222,7 @@ it('restores the compacted records of stopped nodes, also without their snapshot
 it('does not repeat a result of a transform that compaction has replaced', async () => {
   const { dir, node, run, write, compact, restore } = await withLog();
   const transform = async (on: StartedNode, key: string): Promise<void> => {
-    await on.client.append(key);
+    await on.client.log('default').append(key);
     const consumer = on.client.consumer({ group: 'copy', logs: 'default' });
     const running = consumer.transform({ to: 'keys', codec: text() }, ({ value }) => ({ key: value, value: 'result' }));
     await expect.poll(async () => `${await recordsOf(on)}`, { timeout: 60_000 }).toContain(`${key}=result`);

@@ -73,7 +73,7 @@ it('refuses another cluster whose `default` starts after the end of the backup',
   await run('produce');
   await run('backup cluster');
   for (const args of ['produce', 'produce']) await run(args, other);
-  const { offset } = await other.client.append('tea');
+  const { offset } = await other.client.log('default').append('tea');
   await run(`log trim --before ${offset}`, other);
 
   expect(await run('backup cluster', other)).toMatchObject({

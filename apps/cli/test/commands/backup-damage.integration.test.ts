@@ -1,6 +1,6 @@
 import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Commitlog, CommitlogError } from '@commitlog/client';
+import { CommitlogError, type LogHandle } from '@commitlog/client';
 import type { Files } from '@commitlog/runtime';
 import { nodeFiles } from '@commitlog/runtime/node';
 import { expect, it, onTestFinished, vi } from 'vitest';
@@ -117,10 +117,10 @@ it('copies a log again that continues without records of its backup', async () =
 
 it('goes on past stopped logs, and copies their remaining replicas', async () => {
   const { node, ids, run, restore } = await withLogs('a', 'b', 'c', 'd', 'e');
-  const handles: Commitlog = Object.getPrototypeOf(node.client);
+  const handles: LogHandle = Object.getPrototypeOf(node.client.log('default'));
   // oxlint-disable-next-line typescript/unbound-method -- it is called with its object below
   const { read } = handles;
-  const spy = vi.spyOn(handles, 'read').mockImplementation(function (this: Commitlog, options) {
+  const spy = vi.spyOn(handles, 'read').mockImplementation(function (this: LogHandle, options) {
     const isGone = ids.slice(0, 3).includes(options?.logId ?? '');
     const needsQuorum = options?.logId === ids[3] && options?.consistency !== 'committed';
     if (isGone || needsQuorum) throw new CommitlogError('UNAVAILABLE', 'no leader');
@@ -161,10 +161,10 @@ it('still reports a damaged log after a repair that could not read it', async ()
   const { dir, node, ids, run, restore } = await withLogs('a');
   await run('backup backup');
   await writeFile(join(dir, 'backup/logs', ids[0]!, 'MANIFEST'), 'junk');
-  const handles: Commitlog = Object.getPrototypeOf(node.client);
+  const handles: LogHandle = Object.getPrototypeOf(node.client.log('default'));
   // oxlint-disable-next-line typescript/unbound-method -- it is called with its object below
   const { read } = handles;
-  const spy = vi.spyOn(handles, 'read').mockImplementation(function (this: Commitlog, options) {
+  const spy = vi.spyOn(handles, 'read').mockImplementation(function (this: LogHandle, options) {
     if (options?.from === 'start' && options.logId === ids[0]) throw new CommitlogError('UNAVAILABLE', 'no leader');
     return read.call(this, options);
   });

@@ -60,7 +60,7 @@ it('keeps a cursor despite a false source header, a reset in place and a stopped
   await old.client.groups.reset('from-b', { to: 'end' });
   for (const name of ['a', 'stopped']) await old.client.log(name).append('waiting');
   const header = sourceHeaderOf(input!.id, 2, 2 ** 32 - 1, { group: 'from-a', log: 'default' });
-  await old.client.append('no result', { headers: [header] });
+  await old.client.log('default').append('no result', { headers: [header] });
   // oxlint-disable-next-line typescript/unbound-method -- it is called with its object below
   const { update } = BackupLog.prototype;
   const spy = vi.spyOn(BackupLog.prototype, 'update').mockImplementation(async function (

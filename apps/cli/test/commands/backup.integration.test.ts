@@ -2,7 +2,7 @@ import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Agent, createTestCluster } from '@commitlog/agent';
 import { ApiChannel, ChannelCredentials, logV1 } from '@commitlog/api';
-import { type Commitlog, connect, text } from '@commitlog/client';
+import { type Commitlog, connect, type LogHandle, text } from '@commitlog/client';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { lastLine, scratch, typed } from '../command-line.js';
 import { oneNode } from '../one-node.js';
@@ -13,13 +13,14 @@ const environmentOf = (...addresses: string[]) => ({
   COMMITLOG_SERVERS: addresses.join(','),
 });
 const open = async (...servers: string[]): Promise<Commitlog<string>> => {
-  const log = await connect({ servers, insecure: true, codec: text(), deadline: '1min' });
-  onTestFinished(() => log.close());
-  return log;
+  const client = await connect({ servers, insecure: true, codec: text(), deadline: '1min' });
+  onTestFinished(() => client.close());
+  return client;
 };
+const openDefault = async (...servers: string[]) => (await open(...servers)).log('default');
 
 /** Everything that a reader sees of each record, except the term. */
-async function contentOf(log: Commitlog<string>): Promise<string[]> {
+async function contentOf(log: LogHandle<string>): Promise<string[]> {
   const found: string[] = [];
   for await (const record of log.read({ from: 'start', consistency: 'linearizable' })) {
     const { offset, key, value, headers, timeMs, producerTimeMs } = record;
@@ -54,7 +55,7 @@ describe('a backup', () => {
     const cluster = await createTestCluster({ nodes: 1 });
     onTestFinished(() => cluster.stop());
     const environment = environmentOf(...cluster.addresses);
-    const log = await open(...cluster.addresses);
+    const log = await openDefault(...cluster.addresses);
     for (let at = 0; at < 30; at += 1) await log.append(`first ${at}`, { key: `${at}`, headers: { unit: 'cup' } });
     expect(await typed(['log', 'trim', '--before', '10'], { environment })).toMatchObject({ status: 0 });
 
@@ -83,10 +84,10 @@ describe('a backup', () => {
     const n2 = await started('n2', join(dir, 'n2'), { join: n1.address });
     const before = await contentOf(log);
     expect(before[0]).toContain('first 10');
-    for (const { address } of [n1, n2]) expect(await contentOf(await open(address))).toEqual(before);
+    for (const { address } of [n1, n2]) expect(await contentOf(await openDefault(address))).toEqual(before);
 
     const after = await open(n1.address);
-    expect((await after.append('next')).offset).toBe(last.nextOffset);
+    expect((await after.log('default').append('next')).offset).toBe(last.nextOffset);
     // The restored cluster continues the same backup. The old one has another history from here on.
     const added = await typed(['backup', backup, '--json'], { environment: environmentOf(n1.address) });
     expect(lastLine(added.out)).toMatchObject({ added: 1 });
@@ -105,8 +106,8 @@ describe('a backup', () => {
     expect(await typed(['backup', 'backup'], { environment, cwd: dir })).toMatchObject({ status: 0 });
     expect(await typed(['restore', 'backup', 'n1', '--node-id', 'n1'], { cwd: dir })).toMatchObject({ status: 0 });
     const restored = await started('n1', join(dir, 'n1'));
-    const log = await open(restored.address);
-    expect(await contentOf(log)).toEqual(await contentOf(await open(...own.addresses)));
+    const log = await openDefault(restored.address);
+    expect(await contentOf(log)).toEqual(await contentOf(await openDefault(...own.addresses)));
     for await (const batch of log.read({ from: 'start' }).batches()) expect(batch.isCompressed).toBe(true);
   });
 
@@ -314,7 +315,8 @@ describe('a backup', () => {
 
   it('continues and restores the backup of one log, as earlier releases made it', async () => {
     const { dir } = await scratch();
-    const { client: log, environment } = await shared.emptied();
+    const { client, environment } = await shared.emptied();
+    const log = client.log('default');
     await log.append('first');
     await typed(['backup', 'old', '--log', 'default'], { cwd: dir, environment });
     await log.append('second');
@@ -322,12 +324,13 @@ describe('a backup', () => {
     expect(continued).toMatchObject({ status: 0, out: expect.stringContaining('only the log "default"') });
     await typed(['restore', 'old', 'n1', '--node-id', 'n1'], { cwd: dir });
     const n1 = await started('n1', join(dir, 'n1'));
-    expect(await contentOf(await open(n1.address))).toEqual(await contentOf(log));
+    expect(await contentOf(await openDefault(n1.address))).toEqual(await contentOf(log));
   });
 
   it('refuses a gap, a directory in use, and a source without a log', async () => {
     const { dir } = await scratch();
-    const { client: log, environment } = await shared.emptied();
+    const { client, environment } = await shared.emptied();
+    const log = client.log('default');
     await log.append('kept');
     await typed(['backup', 'backup', '--log', 'default'], { cwd: dir, environment });
     await typed(['backup', 'cluster'], { cwd: dir, environment });
@@ -369,12 +372,13 @@ it('one remaining node becomes a new cluster after the loss of a quorum', async 
   await cluster.startNode('n3', { 'data-dir': join(dir, 'n3') });
   const n3 = cluster.agents.get('n3')!;
   await expect.poll(() => n3.node.log.member.status.configuration.configuration.voters.length).toBe(3);
-  const log = await open(...cluster.addresses);
+  const client = await open(...cluster.addresses);
+  const log = client.log('default');
   const values = Array.from({ length: 200 }, (_, at) => `${at}`);
   await Promise.all(values.map((value) => log.append(value)));
   const before = await contentOf(log);
-  await log.logs.create('orders', { replicas: 3 });
-  await log.log('orders').append('tea');
+  await client.logs.create('orders', { replicas: 3 });
+  await client.log('orders').append('tea');
   await expect.poll(() => n3.node.log.endOffset).toBe(values.length);
   const { logs } = n3.node;
   const orders = async () => logs.replicas.replicaOf((await logs.catalog.find('orders', { isCurrent: true }))!.log);
@@ -387,8 +391,8 @@ it('one remaining node becomes a new cluster after the loss of a quorum', async 
   expect(restored.out).toContain('acknowledged while this node was down or behind');
   const { address } = await started('n3', join(dir, 'new'));
   const after = await open(address);
-  expect(await contentOf(after)).toEqual(before);
-  expect((await after.append('next')).offset).toBe(values.length);
+  expect(await contentOf(after.log('default'))).toEqual(before);
+  expect((await after.log('default').append('next')).offset).toBe(values.length);
   expect(await contentOf(after.log('orders'))).toEqual([expect.stringContaining('tea')]);
   // No program of the old cluster can use the id of a new producer.
   expect(await producerAt(address)).toBeGreaterThan(producer + 1_000_000);

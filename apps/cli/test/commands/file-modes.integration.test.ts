@@ -41,13 +41,13 @@ it('only the owner can read a data directory, a backup and a restore', async () 
 it('existing data keeps its mode', async () => {
   const { dir } = await scratch();
   const first = await startedAt(dir, { bootstrap: true });
-  await first.client.append('tea');
+  await first.client.log('default').append('tea');
   await first.stop();
   const segment = (await readdir(dir, { recursive: true })).find((name) => /^logs\/default\/.*\.log$/.test(name))!;
   const names = ['', 'logs', 'IDENTITY', segment];
   for (const name of names) await chmod(join(dir, name), 0o755);
   const second = await startedAt(dir);
-  await second.client.append('milk');
+  await second.client.log('default').append('milk');
   expect(await valuesOf(second, 'default')).toEqual(['tea', 'milk']);
   await second.stop();
   expect(await exposedIn(dir)).toEqual(names.slice(1).sort());

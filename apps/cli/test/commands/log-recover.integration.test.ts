@@ -44,7 +44,7 @@ it('an operator verifies a cluster, loses two of five nodes, and recovers a log'
     .toMatchObject({ mayBeLost: 2, store: { voters: 5 } });
   await client.logs.create('orders');
   await client.log('orders').append('tea');
-  await client.append('coffee');
+  await client.log('default').append('coffee');
   const verified = await run('cluster verify --json');
   expect(verified.status).toBe(0);
   expect(lastLine(verified.out)).toMatchObject({ logs: 2, records: 2, differences: [], notCompared: [] });

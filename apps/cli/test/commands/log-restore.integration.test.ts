@@ -400,7 +400,7 @@ it('adds records to hidden logs only with both permissions for their source', as
 
 it('says what to do with default, forks, dead letters and wrong names', async () => {
   const { client, agent, run } = await started();
-  await client.append('tea');
+  await client.log('default').append('tea');
   await client.logs.create('orders');
   await client.log('orders').append('coffee');
   await fetch(`${agent.httpUrl}/streams/fork`, { method: 'PUT', headers: { 'stream-forked-from': '/streams/orders' } });

@@ -28,13 +28,14 @@ async function restored(...logs: LogToRestore[]): Promise<StartedNode> {
 
 it('a read of `default` notices a second restore of the same backup', async () => {
   const [first, second] = await Promise.all([restored(), restored()]);
-  await first.client.append('lost');
-  const reading = first.client.read();
+  await first.client.log('default').append('lost');
+  const reading = first.client.log('default').read();
   for await (const _ of reading);
   await first.stop();
-  await second.client.append('new');
+  await second.client.log('default').append('new');
   const nextAt = (offset: number) =>
     second.client
+      .log('default')
       .read({ from: { offset, lineage: reading.lineage } })
       [Symbol.asyncIterator]()
       .next();
@@ -45,7 +46,7 @@ it('a read of `default` notices a second restore of the same backup', async () =
 it('HTTP reads and the console notice that their log went back', async () => {
   const [first, second] = await Promise.all([restored(), restored()]);
   const get = ({ agent }: StartedNode, path: string) => fetch(`${agent.httpUrl}/${path}`);
-  await first.client.append('lost');
+  await first.client.log('default').append('lost');
   const paths: string[] = [];
   for (const query of ['records?log=default', 'records?log=default&last=5', 'search?log=default']) {
     const { lineage } = (await (await get(first, `console/${query}&offset=0`)).json()) as { lineage: string };
@@ -55,8 +56,8 @@ it('HTTP reads and the console notice that their log went back', async () => {
     const { headers } = await get(first, `streams/default?offset=${offset}`);
     paths.push(`streams/default?offset=${encodeURIComponent(headers.get('record-position')!)}`);
   }
-  await first.client.append('later');
-  await second.client.append('new');
+  await first.client.log('default').append('later');
+  await second.client.log('default').append('new');
   for (const path of paths) {
     expect(await (await get(first, path)).text()).toContain('later');
     expect(await (await get(second, path)).text()).toMatch(/went back|or restored/);

@@ -112,7 +112,7 @@ it('restores small, trimmed, closed and moved logs from the directory of a node'
 it('reads the carrier once for many small logs, and reports them if it is missing', async () => {
   const { dir } = await scratch();
   const old = await started(join(dir, 'old'), { bootstrap: true });
-  await old.client.append('tea');
+  await old.client.log('default').append('tea');
   const names = Array.from({ length: 30 }, (_, at) => `log-${at}`);
   await Promise.all(names.map((name) => old.client.logs.create(name)));
   await Promise.all(names.map((name) => old.client.log(name).append(name)));
@@ -135,7 +135,7 @@ it('reads the carrier once for many small logs, and reports them if it is missin
 it('reports small logs as missing if their trimmed carrier has lost its snapshot', async () => {
   const { dir } = await scratch();
   const old = await started(join(dir, 'old'), { bootstrap: true });
-  await old.client.append('tea');
+  await old.client.log('default').append('tea');
   for (const name of ['early', 'late']) await old.client.logs.create(name);
   for (const name of ['early', 'late', 'late']) await old.client.log(name).append(name);
   const carrier = `logs/${(await entryOf(old, 'late')).replicas[0]!.id}/log`;
@@ -162,7 +162,7 @@ it('warns that a trimmed log without its snapshot may have been closed', async (
 /** A stopped node whose log `moved` has moved with 4 records, and the paths of its Raft logs. */
 const withMovedLog = preparedDirectory(async (dir) => {
   const node = await started(join(dir, 'old'), { bootstrap: true });
-  await node.client.append('tea');
+  await node.client.log('default').append('tea');
   await node.client.logs.create('moved');
   await node.client.log('moved').append('tea');
   const pathOfReplica = async () => `logs/${(await entryOf(node, 'moved')).replicas[0]!.id}/log`;

@@ -51,7 +51,7 @@ it('exits with 3 when it cannot save its cursors at the end', async () => {
   const cluster = await createTestCluster({ nodes: 1 });
   onTestFinished(() => cluster.stop());
   await using client = await connect({ servers: cluster.addresses, insecure: true, codec: text() });
-  await client.append('tea');
+  await client.log('default').append('tea');
   const environment = { COMMITLOG_INSECURE: 'true', COMMITLOG_SERVERS: cluster.addresses.join() };
   const args = ['consume', '--group', 'billing', '--limit', '1'];
   expect(await typed(args, { environment, drained: () => cluster.stop() })).toMatchObject({

@@ -2,7 +2,7 @@ import { addressesOf } from '@commitlog/agent/sim/network/gossip.js';
 import { ChannelCredentials } from '@commitlog/api/client';
 import { LogScope } from '../../src/connection/log-scope.js';
 import { CommitlogError } from '../../src/errors.js';
-import { LogHandle } from '../../src/handles/log-handle.js';
+import { Client as CommitlogClient } from '../../src/handles/client.js';
 import { bytes } from '../../src/public/codec.js';
 import type { Commitlog } from '../../src/public/commitlog.js';
 import type { Producer } from '../../src/public/producer.js';
@@ -45,7 +45,7 @@ export class SdkClient implements Client {
         openChannel: (cluster) => new ClusterChannel(name, cluster, components),
       },
     );
-    this.#commitlog = new LogHandle(scope, bytes());
+    this.#commitlog = new CommitlogClient(scope, bytes());
   }
 
   async append(log: string, { value, settle }: Attempt): Promise<void> {

@@ -1,38 +1,18 @@
-import type { logV1 } from '@commitlog/api/client';
-import { isLogName, logNameProblem } from '@commitlog/api/client';
 import { hasErrorCode } from '@commitlog/runtime';
 import { recordsOf } from '../append/batch-records.js';
 import { LogRouter } from '../append/log-router.js';
 import type { Cluster } from '../cluster/directory.js';
-import { askAnyServer } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
 import { closed, invalidCall, namesPartitions } from '../failures.js';
 import { consumersOf } from '../group/consumers.js';
-import { GroupsClient } from '../group/groups-client.js';
 import { nameLost } from '../group/results/output-finder.js';
 import { requireGroupName, wireFrom } from '../group/settings.js';
-import { TransactionsClient } from '../group/transactions-client.js';
-import { named } from '../logs/log-messages.js';
-import { LogsClient } from '../logs/logs-client.js';
 import { findLetters, mayNameLetters } from '../logs/partition-letters.js';
-import { createPartitioned, openPartitioned } from '../logs/partitions-client.js';
-import { QuotasClient } from '../logs/quotas-client.js';
 import { type Codec, requireCodec } from '../public/codec.js';
-import type {
-  Commitlog,
-  DeleteOptions,
-  FoundRecord,
-  GetOptions,
-  LookupOptions,
-  PartitionedLog,
-} from '../public/commitlog.js';
-import type { Consumer, WorkerSettings } from '../public/consumer.js';
-import type { Groups } from '../public/groups.js';
+import type { DeleteOptions, GetOptions, LogHandle, PartitionedLog } from '../public/commitlog.js';
 import { requireOptions } from '../public/known-options.js';
-import type { Logs, PartitionedLogSettings } from '../public/logs.js';
 import type { Producer, ProducerSettings } from '../public/producer.js';
-import type { Quotas } from '../public/quotas.js';
 import type { InPartition, Reading, ReadOptions } from '../public/reading.js';
 import {
   type AppendBatchOptions,
@@ -46,12 +26,7 @@ import {
   type Tombstone,
   tombstoneOf,
 } from '../public/record.js';
-import type { Table, TableOptions } from '../public/table.js';
-import type { TransactionOptions, TransactionPart, Transactions } from '../public/transactions.js';
 import { LogReading } from '../read/log-reading.js';
-import { ConnectedLogs } from '../table/connected-logs.js';
-import { LogTable } from '../table/log-table.js';
-import { transactorOf } from '../transaction/transactor.js';
 import {
   hasRecordOptions,
   requireAppendOptions,
@@ -59,18 +34,13 @@ import {
   requireFrom,
   requireOffset,
 } from './call-options.js';
-import { lookUpKey } from './key-lookup.js';
-import { warnOfMisplacedName } from './misplaced-name.js';
 import { PartitionedView } from './partitioned-log.js';
-import { findPartitions, Partitions } from './partitions.js';
+import { findPartitions } from './partitions.js';
 import { handleProducer } from './producers.js';
 import { RoutedReading } from './routed-reading.js';
 
-const tableBytesMaxDefault = 256 * 1024 * 1024;
-
 /** A log with values of one type. Several handles may share their connections. */
-export class LogHandle<T> implements Commitlog<T> {
-  declare foundPartitions?: PartitionedLog<T>;
+export class LogView<T> implements LogHandle<T> {
   readonly #scope: LogScope;
   readonly #codec: Codec<T>;
 
@@ -79,19 +49,15 @@ export class LogHandle<T> implements Commitlog<T> {
     this.#codec = codec;
   }
 
-  /**
-   * Finds a server, and checks that the name stands for a log, partitions or their dead letters.
-   *
-   * @throws CommitlogError `UNAVAILABLE`, `LOG_NOT_FOUND`, `PERMISSION_DENIED`, `UNAUTHENTICATED`
-   */
-  async connect(): Promise<void> {
+  async locate(): Promise<PartitionedLog<T> | undefined> {
     const scope = this.#scope;
     try {
       await scope.connect();
     } catch (error) {
-      if (namesPartitions(error)) this.foundPartitions = await this.partitioned(this.name);
-      else if (!mayNameLetters(scope, error) || (await findLetters(scope, this.name)) === undefined) throw error;
+      if (namesPartitions(error)) return new PartitionedView(await findPartitions(scope), this.#codec, handleOf);
+      if (!mayNameLetters(scope, error) || (await findLetters(scope, this.name)) === undefined) throw error;
     }
+    return undefined;
   }
 
   get name(): string {
@@ -100,21 +66,6 @@ export class LogHandle<T> implements Commitlog<T> {
 
   get cluster(): Cluster {
     return this.#scope.cluster;
-  }
-
-  async clusterId(): Promise<string | undefined> {
-    return (await this.#getServers()).clusterId;
-  }
-
-  async clusterTimeMs(): Promise<number | undefined> {
-    const { timeMs } = await this.#getServers();
-    return timeMs === undefined ? undefined : Number(timeMs);
-  }
-
-  #getServers(): Promise<logV1.GetServersResponse> {
-    const scope = this.#scope;
-    const options = { isShortRead: true };
-    return askAnyServer(scope, (how) => scope.connections.log.getServers({}, how), options);
   }
 
   append(value: T, options: AppendOptions = {}): Promise<Appended> {
@@ -153,24 +104,9 @@ export class LogHandle<T> implements Commitlog<T> {
     try {
       requireAppendOptions('delete', key, options);
       const { components } = this.#scope;
-      // A program that passes options, or has named its log in `connect`, means a key.
-      const mayMeanLog = this.name === 'default' && typeof key === 'string' && Object.keys(options).length === 0;
-      if (mayMeanLog) warnOfMisplacedName(key, this.#scope);
       const { headers, producerTimeMs, expectedOffset, signal } = options;
       const record = tombstoneOf({ key, headers, producerTimeMs }, components.clock.wallMs());
       return this.#scope.handOut(this.#router().append(record, expectedOffset, signal && { signal }));
-    } catch (error) {
-      return this.#scope.handOut(Promise.reject(error));
-    }
-  }
-
-  transaction(parts: readonly TransactionPart<T>[], options: TransactionOptions = {}): Promise<Appended[][]> {
-    try {
-      const { isClosedToHandles } = this.#scope;
-      requireOptions('transaction', options);
-      if (isClosedToHandles) throw closed('the log', { outcome: 'not-applied' });
-      const transactor = transactorOf(this.#scope);
-      return this.#scope.handOut(transactor.run(transactor.encode(parts, this.#codec), { signal: options.signal }));
     } catch (error) {
       return this.#scope.handOut(Promise.reject(error));
     }
@@ -186,11 +122,6 @@ export class LogHandle<T> implements Commitlog<T> {
       throw invalidCall('onSkipped: expected it only together with `cursor`. Other reads skip no record');
     const plain = options.cursor === undefined ? this.#read(options) : this.#readWithCursor(options.cursor, options);
     return new RoutedReading(options, { scope: this.#scope, plain, handleOf: (scope) => handleOf(scope, this.#codec) });
-  }
-
-  consumer<U = T>(settings: WorkerSettings<U>): Consumer<U> {
-    // Without a codec of its own, the consumer has values of this log's type.
-    return consumersOf(this.#scope).open(settings, this.#codec as unknown as Codec<U>);
   }
 
   #router(): LogRouter {
@@ -300,85 +231,9 @@ export class LogHandle<T> implements Commitlog<T> {
     });
   }
 
-  withCodec<U>(codec: Codec<U>): Commitlog<U> {
+  withCodec<U>(codec: Codec<U>): LogHandle<U> {
     requireCodec(codec, 'encode', 'decode');
-    return new LogHandle(this.#scope, codec);
-  }
-
-  log<U = T>(name: string, options?: { readonly codec?: Codec<U> | undefined }): Commitlog<U> {
-    if (typeof name !== 'string' || !isLogName(name)) throw invalidCall(logNameProblem(String(name)));
-    requireOptions('log', options);
-    const codec = options?.codec;
-    if (codec !== undefined) requireCodec(codec, 'encode', 'decode');
-    // Without a codec of its own, the log has values of this log's type.
-    return new LogHandle(this.#scope.of(name), codec ?? (this.#codec as unknown as Codec<U>));
-  }
-
-  async partitioned(
-    name: string,
-    partitions?: number,
-    settings: PartitionedLogSettings = {},
-  ): Promise<PartitionedLog<T>> {
-    requireOptions('partitioned', settings);
-    if (partitions === undefined && Object.values(settings ?? {}).some((value) => value !== undefined)) {
-      throw invalidCall('partitions: expected a number, because settings are for creating the log');
-    }
-    const opened = await (partitions === undefined
-      ? openPartitioned(this.#scope, name)
-      : createPartitioned(this.#scope, name, partitions, settings));
-    return new PartitionedView(new Partitions(name, opened, this.#scope.first), this.#codec, handleOf);
-  }
-
-  async table<U = T>(name: string, options: TableOptions<U> = {}): Promise<Table<U>> {
-    const { init, components, first } = this.#scope;
-    requireOptions('table', options);
-    // Without a codec of its own, the table has values of this log's type.
-    const { codec = this.#codec as unknown as Codec<U>, maxBytes = tableBytesMaxDefault, signal } = options;
-    requireCodec(codec, 'encode', 'decode');
-    requireOffset('maxBytes', maxBytes);
-    const logs = new ConnectedLogs(named(name), first);
-    const { clock, random } = components;
-    const table = new LogTable(
-      { name, codec, maxBytes, deadlineMs: init.deadlineMs },
-      { logs, clock, random, handOut: (write) => first.handOut(write) },
-    );
-    await table.load(signal);
-    return table;
-  }
-
-  async lookup<U = T>(
-    name: string,
-    key: Uint8Array | string,
-    options: LookupOptions<U> = {},
-  ): Promise<FoundRecord<U> | undefined> {
-    requireOptions('lookup', options);
-    const { codec = this.#codec as unknown as Codec<U>, maxBytes } = options;
-    requireCodec(codec, 'decode');
-    if (maxBytes !== undefined) requireOffset('maxBytes', maxBytes);
-    return await lookUpKey(this.#scope, named(name), key, { ...options, codec });
-  }
-
-  get logs(): Logs {
-    return new LogsClient(this.#scope);
-  }
-
-  get quotas(): Quotas {
-    return new QuotasClient(this.#scope);
-  }
-
-  get transactions(): Transactions {
-    return new TransactionsClient(this.#scope);
-  }
-
-  get groups(): Groups {
-    return new GroupsClient(this.#scope);
-  }
-
-  async finalizeUpgrade(): Promise<{ readonly protocol: number }> {
-    const scope = this.#scope;
-    // Servers take turns, so the call is repeated until it reaches the leader.
-    const { protocol } = await askAnyServer(scope, (how) => scope.connections.admin.finalizeUpgrade({}, how));
-    return { protocol };
+    return new LogView(this.#scope, codec);
   }
 
   close(): Promise<void> {
@@ -390,8 +245,8 @@ export class LogHandle<T> implements Commitlog<T> {
   }
 }
 
-function handleOf<T>(scope: LogScope, codec: Codec<T>): Commitlog<T> {
-  return new LogHandle(scope, codec);
+export function handleOf<T>(scope: LogScope, codec: Codec<T>): LogHandle<T> {
+  return new LogView(scope, codec);
 }
 
 /** Outside the class, because a closure in `#router` would cost each append an allocation. */

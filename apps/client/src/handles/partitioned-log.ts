@@ -7,10 +7,10 @@ import { type Codec, requireCodec } from '../public/codec.js';
 import type {
   AppendStray,
   BareProducer,
-  Commitlog,
   DeletedStrays,
   DeleteOptions,
   KeyedAppendOptions,
+  LogHandle,
   PartitionedLog,
 } from '../public/commitlog.js';
 import { requireOptions } from '../public/known-options.js';
@@ -29,7 +29,7 @@ import { requireAppendOptions, requireBatchOptions, senderSettingsOf } from './c
 import type { OpenSenders, Partitions } from './partitions.js';
 import { producerOf } from './producers.js';
 
-export type HandleOf = <T>(scope: LogScope, codec: Codec<T>) => Commitlog<T>;
+export type HandleOf = <T>(scope: LogScope, codec: Codec<T>) => LogHandle<T>;
 
 /** The result of `client.partitioned`. It checks options and encodes values for the partitions. */
 export class PartitionedView<T> implements PartitionedLog<T> {
@@ -38,10 +38,10 @@ export class PartitionedView<T> implements PartitionedLog<T> {
   readonly #log: Partitions;
   readonly #codec: Codec<T>;
   readonly #handleOf: HandleOf;
-  #handles: readonly Commitlog<T>[];
+  #handles: readonly LogHandle<T>[];
 
   /** @param handles those of the partitions, if the caller has them already */
-  constructor(log: Partitions, codec: Codec<T>, handleOf: HandleOf, handles: readonly Commitlog<T>[] = []) {
+  constructor(log: Partitions, codec: Codec<T>, handleOf: HandleOf, handles: readonly LogHandle<T>[] = []) {
     this.name = log.name;
     this.hash = log.partitioning.hash;
     this.#log = log;
@@ -51,12 +51,12 @@ export class PartitionedView<T> implements PartitionedLog<T> {
     this.#addHandles();
   }
 
-  get partitions(): readonly Commitlog<T>[] {
+  get partitions(): readonly LogHandle<T>[] {
     if (this.#handles.length < this.#log.partitioning.count) this.#addHandles();
     return this.#handles;
   }
 
-  partitionOf(key: Uint8Array | string): Commitlog<T> {
+  partitionOf(key: Uint8Array | string): LogHandle<T> {
     return this.partitions[this.#log.numberOf(key)]!;
   }
 
@@ -149,7 +149,7 @@ export class PartitionedView<T> implements PartitionedLog<T> {
   }
 
   #addHandles(): void {
-    const handleAt = (at: number): Commitlog<T> => this.#handleOf(this.#log.scopeOf(at), this.#codec);
+    const handleAt = (at: number): LogHandle<T> => this.#handleOf(this.#log.scopeOf(at), this.#codec);
     this.#handles = Array.from({ length: this.#log.partitioning.count }, (_, at) => this.#handles[at] ?? handleAt(at));
   }
 

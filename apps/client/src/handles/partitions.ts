@@ -13,7 +13,7 @@ import { invalidCall, needsOnePartition } from '../failures.js';
 import { PartitionWatch } from '../logs/partition-watch.js';
 import { type OpenPartitions, openPartitioned } from '../logs/partitions-client.js';
 import { StrayDeletions } from '../logs/stray-deletions.js';
-import type { AppendStray, Commitlog, DeletedStrays, GetOptions, KeyedAppendOptions } from '../public/commitlog.js';
+import type { AppendStray, DeletedStrays, GetOptions, KeyedAppendOptions, LogHandle } from '../public/commitlog.js';
 import type { InPartition, PartitionedReadOptions, ReadFrom, Reading, ReadOptions } from '../public/reading.js';
 import { type AppendedBatch, type LogRecord, type Position, unpooledCopyOfRecord } from '../public/record.js';
 import { PartitionsReading, partOptions } from './partitions-reading.js';
@@ -27,7 +27,7 @@ export interface OpenSenders {
 }
 
 /** Returns the handle of a partition, with the codec of the caller. */
-export type PartitionHandle<T> = (partition: number) => Commitlog<T>;
+export type PartitionHandle<T> = (partition: number) => LogHandle<T>;
 
 /** Looks up the partitions of a scope's name. @throws CommitlogError `LOG_NOT_FOUND` */
 export async function findPartitions({ first, init }: LogScope): Promise<Partitions> {

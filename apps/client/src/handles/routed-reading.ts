@@ -5,7 +5,7 @@ import type { LogScope } from '../connection/log-scope.js';
 import type { CommitlogError } from '../errors.js';
 import { aborted, closed, invalidCall, namesPartitions } from '../failures.js';
 import { findLetters, mayNameLetters, type PartitionLetters } from '../logs/partition-letters.js';
-import type { Commitlog } from '../public/commitlog.js';
+import type { LogHandle } from '../public/commitlog.js';
 import type { PartitionedReadOptions, Reading, ReadOptions } from '../public/reading.js';
 import type { LogRecord, RecordBatch } from '../public/record.js';
 import { findPartitions } from './partitions.js';
@@ -16,7 +16,7 @@ export interface RoutedReadingComponents<T> {
   /** Has not started. */
   readonly plain: Reading<T>;
   /** Returns a handle with the codec of the read. */
-  readonly handleOf: (scope: LogScope) => Commitlog<T>;
+  readonly handleOf: (scope: LogScope) => LogHandle<T>;
 }
 
 type ItemsOf<T, I> = (reading: Reading<T> | PartitionsReading<T>) => AsyncIterable<I>;

@@ -1,18 +1,11 @@
 import { hostname } from 'node:os';
 import { inspect } from 'node:util';
-import {
-  ChannelCredentials,
-  ClientTls,
-  isLogName,
-  logNameProblem,
-  pemFiles,
-  type TlsMaterial,
-} from '@commitlog/api/client';
+import { ChannelCredentials, ClientTls, pemFiles, type TlsMaterial } from '@commitlog/api/client';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
 import { LogScope } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
-import { LogHandle } from '../handles/log-handle.js';
+import { Client } from '../handles/client.js';
 import { bytes, type Codec, requireCodec } from '../public/codec.js';
 import type { Commitlog } from '../public/commitlog.js';
 import { durationSetting } from '../public/duration.js';
@@ -31,22 +24,18 @@ import { WeakValues } from './weak-values.js';
  *
  * ```ts
  * const tls = { ca: 'ca.crt', cert: 'me.crt', key: 'me.key' };
- * await using log = await connect({ servers: 'n1.example:7654', tls });
+ * await using client = await connect({ servers: 'n1.example:7654', tls });
  * ```
  *
  * @throws CommitlogError `INVALID_ARGUMENT` for invalid settings or certificates. Unless `lazy`:
- * `UNAVAILABLE` if no server responds within `deadlineMs`, and at once if the TLS settings do not
- * fit. If `log` is set: `PERMISSION_DENIED` without a grant for it; `LOG_NOT_FOUND`, with the names
- * of logs that this client may use
+ * `UNAVAILABLE` if no server responds within `deadline`, and at once if the TLS settings do not fit
  */
 export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Promise<Commitlog<T>> {
   requireSettings(settings, "{ servers: 'n1.example:7654', tls }");
   requireOptions('connect', settings);
-  const { log = 'default', pendingBytesMax = 16 * mebibyte, lazy = false } = settings;
+  const { pendingBytesMax = 16 * mebibyte, lazy = false } = settings;
   const { compression = 'none', traceHeaders = false, zone } = settings;
   const servers = serversOf(settings.servers);
-  if (typeof log !== 'string') throw invalid(`log: expected a name as text, got ${String(log)}`);
-  if (!isLogName(log)) throw invalid(`log: ${logNameProblem(log)}`);
   const deadlineMs = durationSetting(settings, 'deadline', 1);
   requireWithin('pendingBytesMax', pendingBytesMax, 2 * mebibyte, 2 ** 40);
   if (compression !== 'none' && compression !== 'lz4') {
@@ -61,7 +50,7 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
   const { credentials, close } = await credentialsOf(settings);
   const scope = new LogScope(
     {
-      log,
+      log: 'default',
       servers,
       deadlineMs: deadlineMs ?? 10_000,
       isPatient: deadlineMs === undefined,
@@ -88,15 +77,13 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
       onClosed: close,
     },
   );
-  const client = new LogHandle<T>(scope, codec);
   try {
-    // A client that names no log may have grants only for others than `default`.
-    if (!lazy) await (settings.log === undefined ? scope.connections.reach(scope.directory) : client.connect());
+    if (!lazy) await scope.connections.reach(scope.directory);
   } catch (error) {
     await scope.close();
     throw error;
   }
-  return client;
+  return new Client(scope, codec);
 }
 
 const mebibyte = 1024 * 1024;

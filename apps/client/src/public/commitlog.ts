@@ -21,7 +21,7 @@ import type {
 import type { Table, TableOptions } from './table.js';
 import type { TransactionOptions, TransactionPart, Transactions } from './transactions.js';
 
-/** Options of {@link Commitlog.get}. */
+/** Options of {@link LogHandle.get}. */
 export interface GetOptions {
   readonly signal?: AbortSignal | undefined;
   /** As in {@link ReadOptions}. */
@@ -42,21 +42,16 @@ export interface LookupOptions<T> {
 /** A record, and the name of its log or partition. */
 export type FoundRecord<T> = LogRecord<T> & { readonly log: string };
 
-/** Options of {@link Commitlog.delete}. */
+/** Options of {@link LogHandle.delete}. */
 export type DeleteOptions = Omit<AppendOptions, 'key'>;
 
 /**
- * A log of a cluster, with values of type `T`. Every call settles within `deadline` and fails
- * only with a {@link CommitlogError}.
+ * A client of a cluster, whose logs have values of type `T` by default. Every call settles within
+ * `deadline` and fails only with a {@link CommitlogError}.
  */
 export interface Commitlog<T = Uint8Array> {
-  /** The log's name. */
-  readonly name: string;
-  /** The servers of the cluster, and the current leader. */
+  /** The servers of the cluster, and the current leader of the log `default`. */
   readonly cluster: Cluster;
-
-  /** @internal Set if `connect` has found partitions behind the name of its log. */
-  readonly foundPartitions?: PartitionedLog<T>;
 
   /** @internal Asks for the id of the cluster. */
   clusterId(): Promise<string | undefined>;
@@ -64,34 +59,27 @@ export interface Commitlog<T = Uint8Array> {
   /** @internal Asks for a server's clock, in ms since 1970. */
   clusterTimeMs(): Promise<number | undefined>;
 
-  /**
-   * Appends a record. Resolves with its position once a quorum has it on disk. The record is in the
-   * log exactly once, even if it was sent again.
-   *
-   * Appends keep their order. Those that wait are sent together. Each succeeds or fails by itself.
-   *
-   * @throws CommitlogError (rejected) with an `outcome`: see {@link AppendOutcome}
-   */
-  append(value: T, options?: AppendOptions): Promise<Appended>;
+  /** Returns a log of the cluster, with values of the codec's type. */
+  log<U>(name: string, options: { readonly codec: Codec<U> }): LogHandle<U>;
 
   /**
-   * Appends all of these records or none. They get consecutive offsets, so no record of another
-   * append is between them. Everything else is as for {@link append}.
+   * Returns a log of the cluster, with the client's codec. It is used with the first call, which
+   * fails with `LOG_NOT_FOUND` if it does not exist. Closing the client closes all its logs.
    *
-   * ```ts
-   * await log.appendBatch([{ value: 'debit', key: 'a' }, { value: 'credit', key: 'b' }]);
-   * ```
+   * If the log has partitions, appends go to that of their key, reads return all of them, and
+   * results have `partition`. With several, only records with the same key keep their order. Calls
+   * that need one total order then fail with `INVALID_ARGUMENT`: `expectedOffset`, an offset
+   * without its partition, and `appendBatch` with different keys. A read of `orders.dead` returns
+   * the dead letters of all partitions of `orders`.
    *
-   * @param records at least one. Together they may be as large as a single record
-   * @throws CommitlogError (rejected) with one `outcome` for all records
+   * The results for one name share their state, so closing one closes the others.
+   *
+   * A handle need not be closed. An idle one takes under 1 kB, which the client frees after an hour
+   * unless the program still has the handle.
+   *
+   * @throws CommitlogError `INVALID_ARGUMENT` if no log can have this name; `CLOSED`
    */
-  appendBatch(records: readonly (NewRecord<T> | Tombstone)[], options?: AppendBatchOptions): Promise<AppendedBatch>;
-
-  /**
-   * Appends a tombstone, which deletes a key from a compacted log and from its tables. Everything
-   * else is as for {@link append}. To delete a log, use `logs.delete`.
-   */
-  delete(key: Uint8Array | string, options?: DeleteOptions): Promise<Appended>;
+  log(name: string): LogHandle<T>;
 
   /**
    * Appends to several logs: all records or none, exactly once. One log may show its records a
@@ -111,51 +99,10 @@ export interface Commitlog<T = Uint8Array> {
   transaction(parts: readonly TransactionPart<T>[], options?: TransactionOptions): Promise<Appended[][]>;
 
   /**
-   * Appends many records in order, with backpressure. The producer is opened at its first append.
-   */
-  producer(settings?: ProducerSettings): Producer<T>;
-
-  /** Reads records, by default from the start: `for await (const record of log.read())`. */
-  read(options?: ReadOptions): Reading<T>;
-
-  /**
-   * Reads one record by its offset, its position or its acknowledgement. A server that does not
-   * have an acknowledged record yet waits for it.
-   *
-   * @throws CommitlogError `OFFSET_OUT_OF_RANGE`, with the bounds, if there is no such record;
-   * `RECORD_COMPACTED` if compaction has removed it; `RECORD_ABORTED` if it was aborted
-   */
-  get(at: number | (Position & Partial<InPartition>), options?: GetOptions): Promise<LogRecord<T>>;
-
-  /**
-   * Returns the same log with values of another type. Both share their connections: closing one
+   * Returns the same client with another default codec. Both share their connections: closing one
    * closes the other.
    */
   withCodec<U>(codec: Codec<U>): Commitlog<U>;
-
-  /** Returns another log of the cluster, with values of the codec's type. */
-  log<U>(name: string, options: { readonly codec: Codec<U> }): Commitlog<U>;
-
-  /**
-   * Returns another log of the cluster, with values of the same type, over the same connections. It
-   * is used with the first call, which fails with `LOG_NOT_FOUND` if it does not exist. Closing it
-   * ends its appends and reads. Closing the log from {@link connect} closes all logs.
-   *
-   * If the log has partitions, appends go to that of their key, reads return all of them, and
-   * results have `partition`. With several, only records with the same key keep their order. Calls
-   * that need one total order then fail with `INVALID_ARGUMENT`: `expectedOffset`, an offset
-   * without its partition, and `appendBatch` with different keys. A read of `orders.dead` returns
-   * the dead letters of all partitions of `orders`.
-   *
-   * The results for one name share their state, so closing one closes the others. The log from
-   * {@link connect} is separate even with this name: concurrent appends to the two have no order.
-   *
-   * A handle need not be closed. An idle one takes under 1 kB, which the client frees after an hour
-   * unless the program still has the handle.
-   *
-   * @throws CommitlogError `INVALID_ARGUMENT` if no log can have this name; `CLOSED`
-   */
-  log(name: string): Commitlog<T>;
 
   /**
    * Opens a partitioned log: several logs that share records by key, for more throughput than one
@@ -246,6 +193,76 @@ export interface Commitlog<T = Uint8Array> {
   [Symbol.asyncDispose](): Promise<void>;
 }
 
+/** A log of a cluster, with values of type `T`: see {@link Commitlog.log}. */
+export interface LogHandle<T = Uint8Array> {
+  /** The log's name. */
+  readonly name: string;
+  /** The servers of the log and its leader, as they were last known. */
+  readonly cluster: Cluster;
+
+  /**
+   * Finds a server, and checks that the name stands for a log, partitions or their dead letters.
+   *
+   * @returns the partitions, if the log has any
+   * @throws CommitlogError `UNAVAILABLE`, `LOG_NOT_FOUND`, `PERMISSION_DENIED`, `UNAUTHENTICATED`
+   * @internal
+   */
+  locate(): Promise<PartitionedLog<T> | undefined>;
+
+  /**
+   * Appends a record. Resolves with its position once a quorum has it on disk. The record is in the
+   * log exactly once, even if it was sent again.
+   *
+   * Appends keep their order. Those that wait are sent together. Each succeeds or fails by itself.
+   *
+   * @throws CommitlogError (rejected) with an `outcome`: see {@link AppendOutcome}
+   */
+  append(value: T, options?: AppendOptions): Promise<Appended>;
+
+  /**
+   * Appends all of these records or none. They get consecutive offsets, so no record of another
+   * append is between them. Everything else is as for {@link append}.
+   *
+   * ```ts
+   * await log.appendBatch([{ value: 'debit', key: 'a' }, { value: 'credit', key: 'b' }]);
+   * ```
+   *
+   * @param records at least one. Together they may be as large as a single record
+   * @throws CommitlogError (rejected) with one `outcome` for all records
+   */
+  appendBatch(records: readonly (NewRecord<T> | Tombstone)[], options?: AppendBatchOptions): Promise<AppendedBatch>;
+
+  /**
+   * Appends a tombstone, which deletes a key from a compacted log and from its tables. Everything
+   * else is as for {@link append}. To delete a log, use `client.logs.delete`.
+   */
+  delete(key: Uint8Array | string, options?: DeleteOptions): Promise<Appended>;
+
+  /**
+   * Appends many records in order, with backpressure. The producer is opened at its first append.
+   */
+  producer(settings?: ProducerSettings): Producer<T>;
+
+  /** Reads records, by default from the start: `for await (const record of log.read())`. */
+  read(options?: ReadOptions): Reading<T>;
+
+  /**
+   * Reads one record by its offset, its position or its acknowledgement. A server that does not
+   * have an acknowledged record yet waits for it.
+   *
+   * @throws CommitlogError `OFFSET_OUT_OF_RANGE`, with the bounds, if there is no such record;
+   * `RECORD_COMPACTED` if compaction has removed it; `RECORD_ABORTED` if it was aborted
+   */
+  get(at: number | (Position & Partial<InPartition>), options?: GetOptions): Promise<LogRecord<T>>;
+
+  /** Returns the same log with values of another type. Closing one closes the other. */
+  withCodec<U>(codec: Codec<U>): LogHandle<U>;
+
+  /** Waits for its open appends, and ends its reads with `CLOSED`. Never throws. */
+  close(): Promise<void>;
+  [Symbol.asyncDispose](): Promise<void>;
+}
+
 /** Options of an append with a key. */
 export interface KeyedAppendOptions extends AppendOptions {
   /** Selects the partition. Text is encoded as UTF-8. */
@@ -261,10 +278,10 @@ export interface PartitionedLog<T> {
   readonly name: string;
   readonly hash: PartitionHash;
   /** The logs, in the order of their numbers. Appends and reads find those that are added later. */
-  readonly partitions: readonly Commitlog<T>[];
+  readonly partitions: readonly LogHandle<T>[];
 
   /** The log that gets the records with this key. After a growth, older ones may be elsewhere. */
-  partitionOf(key: Uint8Array | string): Commitlog<T>;
+  partitionOf(key: Uint8Array | string): LogHandle<T>;
 
   /** Returns the same log with values of another type. Appends through both keep their order. */
   withCodec<U>(codec: Codec<U>): PartitionedLog<U>;
@@ -272,7 +289,7 @@ export interface PartitionedLog<T> {
   /**
    * Appends a record to the partition of its key. Resolves with that partition and the position.
    *
-   * @throws CommitlogError (rejected) as {@link Commitlog.append} does
+   * @throws CommitlogError (rejected) as {@link LogHandle.append} does
    */
   append(value: T, options?: AppendOptions): Promise<Appended & InPartition>;
 
@@ -291,7 +308,7 @@ export interface PartitionedLog<T> {
   producer(settings?: ProducerSettings): PartitionedProducer<T>;
 
   /**
-   * Appends a tombstone to the partition of its key, as {@link Commitlog.delete} does. In a
+   * Appends a tombstone to the partition of its key, as {@link LogHandle.delete} does. In a
    * compacted log, it then deletes the key from each other partition that has it. The search for
    * these needs all partitions, and may take longer than `deadline`. Later calls of `append` and
    * `delete` with this key wait for it.

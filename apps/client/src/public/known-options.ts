@@ -43,7 +43,8 @@ function requireKind(name: string, kind: Exclude<OptionKind, 'value' | OptionTab
 
 function unknownOption(path: string, table: OptionTable, name: string): CommitlogError {
   const names = Object.keys(table).filter((each) => table[each] !== 'hidden');
-  const advice = adviceFor.get(name) ?? durationAdvice(name, names) ?? nameAdvice(name, names);
+  const advice =
+    adviceFor.get(`${path}.${name}`) ?? adviceFor.get(name) ?? durationAdvice(name, names) ?? nameAdvice(name, names);
   return invalidCall(`${path} has no option ${JSON.stringify(name.slice(0, 64))}: ${advice}`);
 }
 
@@ -58,6 +59,7 @@ function durationAdvice(name: string, names: readonly string[]): string | undefi
 const adviceFor: ReadonlyMap<string, string> = new Map([
   ['value', "pass the value as the first argument, as in client.log('orders').append(value, { key })"],
   ['expectedOffset', 'use `log.append`, `log.appendBatch` or `log.delete`, or put it into a part of a transaction'],
+  ['connect.log', "get each log from the client, as in client.log('orders')"],
   ['dryRun', 'only `groups.reset` has a dry run'],
   ['offset', 'give a position, as in read({ from: { offset } }) or reset(group, { to: { offset } })'],
   ['offsets', 'only a read of `client.partitioned(name)` takes an offset for each partition'],

@@ -119,7 +119,6 @@ export const optionTables: { readonly [Name in Call]: TableOf<OptionsByCall[Name
     servers: 'value',
     tls: { ca: 'value', cert: 'value', key: 'value' } satisfies TableOf<ConnectSettings['tls']>,
     insecure: 'flag',
-    log: 'value',
     deadline: 'value',
     lazy: 'flag',
     pendingBytesMax: 'value',

@@ -64,7 +64,7 @@ export interface Producer<T> {
   write(value: T, options?: RecordOptions): boolean;
 
   /**
-   * Appends all of these records or none, with consecutive offsets, like `Commitlog.appendBatch`.
+   * Appends all of these records or none, with consecutive offsets, like `LogHandle.appendBatch`.
    * It takes less processor time than {@link append}, which makes a promise for each record.
    *
    * @param records at least one. An empty list is refused, but does not end the producer

@@ -18,8 +18,6 @@ export interface ConnectSettings<T = Uint8Array> {
   readonly tls?: TlsSettings;
   /** Connect without TLS, to a cluster that runs without TLS on loopback. */
   readonly insecure?: boolean;
-  /** The log's name, such as `orders` or `shops/orders`. Default `default`. */
-  readonly log?: string;
   /**
    * Maximum duration of a call: 1 ms to almost 25 days. For a read, the maximum time without a
    * server. Default: `'10s'`, and for an append that time starts again whenever an earlier one is
@@ -29,7 +27,7 @@ export interface ConnectSettings<T = Uint8Array> {
   /** Connect with the first call. Default false: {@link connect} waits for a server, or throws. */
   readonly lazy?: boolean;
   /**
-   * Maximum size of unacknowledged records in bytes, for all appends of the log together and for
+   * Maximum size of unacknowledged records in bytes, for all appends of a log together and for
    * each producer. Default 16 MiB; at least 2 MiB.
    */
   readonly pendingBytesMax?: number;
@@ -49,7 +47,7 @@ export interface ConnectSettings<T = Uint8Array> {
    */
   readonly zone?: string | undefined;
   /**
-   * Converts values to bytes and back. {@link Commitlog.withCodec} selects another one. Default:
+   * Converts values to bytes and back. Each log or consumer may have another one. Default:
    * values are bytes.
    */
   readonly codec?: Codec<T>;

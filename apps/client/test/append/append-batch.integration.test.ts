@@ -1,6 +1,6 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type Commitlog, connect, type NewLogSettings, type NewRecord, text } from '../../src/index.js';
+import { type Commitlog, connect, type LogHandle, type NewLogSettings, type NewRecord, text } from '../../src/index.js';
 
 let cluster: TestCluster;
 let client: Commitlog<string>;
@@ -16,12 +16,12 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-async function newLog(name: string, settings: NewLogSettings = {}): Promise<Commitlog<string>> {
+async function newLog(name: string, settings: NewLogSettings = {}): Promise<LogHandle<string>> {
   await client.logs.create(name, settings);
   return client.log(name);
 }
 
-async function valuesOf(log: Commitlog<string>): Promise<string[]> {
+async function valuesOf(log: LogHandle<string>): Promise<string[]> {
   const found: string[] = [];
   for await (const { value } of log.read()) found.push(value);
   return found;
@@ -117,11 +117,11 @@ test.each<[string, unknown, object, string]>([
   ['a second list of records', [{ value: 'a' }], [{ value: 'b' }], 'expected an object with options'],
   ['a key for the whole batch', [{ value: 'a' }], { key: 'k' }, 'belong to each record'],
 ])('refuses %s, and appends nothing', async (_name, records, options, message) => {
-  await expect(client.appendBatch(records as never, options)).rejects.toMatchObject({
+  await expect(client.log('default').appendBatch(records as never, options)).rejects.toMatchObject({
     ...{ code: 'INVALID_ARGUMENT', outcome: 'not-applied' },
     message: expect.stringContaining(message),
   });
-  expect(await valuesOf(client)).toEqual([]);
+  expect(await valuesOf(client.log('default'))).toEqual([]);
 });
 
 test('a producer mixes batches and single records, and stops at an invalid batch', async () => {

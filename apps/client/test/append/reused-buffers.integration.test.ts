@@ -1,6 +1,6 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type Commitlog, connect, type RecordOptions } from '../../src/index.js';
+import { type Commitlog, connect, type LogHandle, type RecordOptions } from '../../src/index.js';
 
 let cluster: TestCluster;
 
@@ -14,10 +14,11 @@ type Next = () => RecordOptions & { readonly value: Buffer };
 const count = 60;
 const times = <R>(call: () => R): R[] => Array.from({ length: count }, call);
 
-const ways: Record<string, (log: Commitlog, next: Next) => Promise<unknown>> = {
+const ways: Record<string, (log: LogHandle, next: Next, client: Commitlog) => Promise<unknown>> = {
   append: (log, next) => Promise.all(times(() => [next()].map((record) => log.append(record.value, record))).flat()),
   appendBatch: (log, next) => Promise.all(times(() => log.appendBatch([next()]))),
-  transaction: (log, next) => Promise.all(times(() => log.transaction([{ log: log.name, records: [next()] }]))),
+  transaction: (log, next, client) =>
+    Promise.all(times(() => client.transaction([{ log: log.name, records: [next()] }]))),
   write(log, next) {
     const producer = log.producer();
     times(() => [next()].map((record) => producer.write(record.value, record)));
@@ -33,11 +34,15 @@ describe.each([undefined, 2])('with %s partitions', (partitions) => {
     await client.logs.create(log.name, partitions === undefined ? {} : { partitions });
     const [value, key, header] = [Buffer.alloc(200_000), Buffer.alloc(1), Buffer.alloc(1)];
     let number = 0;
-    await ways[way]!(log, () => {
-      for (const bytes of [value, key, header]) bytes[0] = number;
-      number += 1;
-      return { value, key, headers: { header } };
-    });
+    await ways[way]!(
+      log,
+      () => {
+        for (const bytes of [value, key, header]) bytes[0] = number;
+        number += 1;
+        return { value, key, headers: { header } };
+      },
+      client,
+    );
     const stored = await Array.fromAsync(log.read(), (each) => [
       each.value[0]!,
       each.key![0],

@@ -10,7 +10,8 @@ test('a client outside loses and doubles no record while leaders change, and use
   await using cluster = await createTestCluster({ nodes: 3, settings: { 'external.listen': '127.0.0.1:0' } });
   const outside = [...cluster.agents.values()].map((agent) => agent.externalAddress!);
   // One address is enough to find the others.
-  const log = await connect({ servers: [outside[0]!], insecure: true, codec: text(), deadline: '1min' });
+  await using client = await connect({ servers: [outside[0]!], insecure: true, codec: text(), deadline: '1min' });
+  const log = client.log('default');
   const used = new Set<string>();
   const acknowledged: string[] = [];
   const pace = new LoadPace();

@@ -23,10 +23,11 @@ test('a client waits for the appends of a closing log whose name is in use again
 
 test('a client accepts no appends while it waits for its other logs', async () => {
   const client = await open();
-  await client.append('first');
+  const log = client.log('default');
+  await log.append('first');
   const other = client.log('payments').append('paid');
   const closing = client.close();
-  await expect(client.append('late')).rejects.toMatchObject({ code: 'CLOSED', outcome: 'not-applied' });
+  await expect(log.append('late')).rejects.toMatchObject({ code: 'CLOSED', outcome: 'not-applied' });
   await closing;
   expect(await other).toMatchObject({ offset: 0 });
 });

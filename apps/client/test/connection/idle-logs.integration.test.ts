@@ -8,7 +8,7 @@ import { SimulatedClock } from '@commitlog/simulation';
 import { until } from '@commitlog/simulation/test/until.js';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { LogScope } from '../../src/connection/log-scope.js';
-import { LogHandle } from '../../src/handles/log-handle.js';
+import { Client } from '../../src/handles/client.js';
 import { text } from '../../src/index.js';
 import { WeakValues } from '../../src/node/weak-values.js';
 
@@ -36,7 +36,7 @@ function given(servers = cluster.addresses) {
   onTestFinished(() => first.close());
   // These never sleep, so that all other logs may.
   for (let at = 0; at < 8; at += 1) first.open(`awake/${at}`);
-  return { first, client: new LogHandle(first, text()), idle: (ms = 30_000) => backgroundClock.advance(ms) };
+  return { first, client: new Client(first, text()), idle: (ms = 30_000) => backgroundClock.advance(ms) };
 }
 
 async function valuesOf(records: AsyncIterable<{ readonly value: string }>): Promise<string[]> {

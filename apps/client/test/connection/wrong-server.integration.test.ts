@@ -22,7 +22,7 @@ async function clientOf(respond: (stream: ServerHttp2Stream) => void, deadlineMs
 test.each<[string, (client: Commitlog) => Promise<unknown>]>([
   ['a call for a log', (client) => client.logs.describe('orders')],
   ['a consumer', (client) => client.consumer({ group: 'billing', logs: 'orders' }).run(() => {})],
-  ['a read', (client) => client.get(0)],
+  ['a read', (client) => client.log('default').get(0)],
 ])('%s on an HTTP port advises to check the port', async (_name, call) => {
   const client = await clientOf((stream) => stream.respond({ ':status': 404 }, { endStream: true }), 60_000);
   await expect(call(client)).rejects.toMatchObject({

@@ -1,6 +1,6 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { type Commitlog, connect, json } from '../../src/index.js';
+import { type Commitlog, connect, json, type LogHandle } from '../../src/index.js';
 
 let cluster: TestCluster;
 let client: Commitlog<unknown>;
@@ -22,7 +22,7 @@ async function withStrayKey(name: string, compact = true) {
   const [other, third] = log.partitions.filter((each) => each !== home);
   await other!.append('old', { key: 'ada' });
   await log.append('new', { key: 'ada' });
-  const valuesIn = async (partition: Commitlog<unknown>): Promise<string> => {
+  const valuesIn = async (partition: LogHandle<unknown>): Promise<string> => {
     const values: unknown[] = [];
     for await (const { key, value, isTombstone } of partition.read({ consistency: 'linearizable' })) {
       if (`${key}` === 'ada') values.push(isTombstone ? 'deleted' : value);

@@ -118,7 +118,8 @@ test('transform writes each result once and in order while its input and output 
 });
 
 test('repeats an append to a new partition that an earlier log with this name also had', async () => {
-  const log = (await newClient()).log('replaced');
+  const client = await newClient();
+  const log = client.log('replaced');
   await admin.logs.create('replaced', { partitions: 1 });
   await grow('replaced', 2);
   await log.append('earlier', { key: moving });
@@ -127,7 +128,7 @@ test('repeats an append to a new partition that an earlier log with this name al
   await admin.logs.create('replaced', { partitions: 1 });
   await log.append('first', { key: moving });
   await grow('replaced', 2);
-  await vi.waitUntil(async () => (await log.partitioned('replaced')).partitions.length === 2, patience);
+  await vi.waitUntil(async () => (await client.partitioned('replaced')).partitions.length === 2, patience);
 
   const answered = vi.spyOn(Sender.prototype, 'answered').mockImplementationOnce(function (this: Sender) {
     this.broke(new ApiError('UNAVAILABLE', 'the connection broke'));

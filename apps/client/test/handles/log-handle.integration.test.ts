@@ -1,7 +1,7 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { partitionOf } from '@commitlog/api/client';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { type Commitlog, connect, json, text } from '../../src/index.js';
+import { type Commitlog, connect, json, type LogHandle, text } from '../../src/index.js';
 import { LogsClient } from '../../src/logs/logs-client.js';
 
 let cluster: TestCluster;
@@ -17,7 +17,7 @@ async function all<I>(items: AsyncIterable<I>): Promise<I[]> {
   return found;
 }
 
-async function newLog(partitions: number | undefined, compact = false): Promise<Commitlog<string>> {
+async function newLog(partitions: number | undefined, compact = false): Promise<LogHandle<string>> {
   const { name } = await client.logs.create(`log-${logs++}`, { compact, ...(partitions && { partitions }) });
   return client.log(name);
 }
@@ -192,39 +192,28 @@ test('a handle uses the codec that it is given', async () => {
   expect(() => client.log(name, { codec: 'json' as never })).toThrow(/codec/);
 });
 
-test("the client warns once if it deletes a key that has the form of a log's name", async () => {
-  const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warned.mockRestore());
-  const log = await newLog(undefined);
-  await using named = await connect({ servers: cluster.addresses, insecure: true, log: log.name });
-  await Promise.all([client.delete('no name!'), log.delete('orders'), named.delete('orders')]);
-  expect(warned).not.toHaveBeenCalled();
-
-  for (const name of ['orders', 'bills']) await client.delete(name);
-  expect(warned.mock.calls).toEqual([[expect.stringContaining("client.log('orders').delete("), expect.anything()]]);
+test('the client has no call that goes to a log without naming it', () => {
+  for (const name of ['append', 'appendBatch', 'delete', 'producer', 'read', 'get']) expect(name in client).toBe(false);
 });
 
-test('connect takes the name of a partitioned log, and close waits for its appends', async () => {
+test('locate finds the partitions of a log, and the client waits for their appends when it closes', async () => {
   const { name } = await newLog(3);
-  const to = { servers: cluster.addresses, insecure: true, codec: text() };
-  const log = await connect({ ...to, log: name });
-  await log.append('first', { key: 'a' });
-  expect(await all(log.read())).toMatchObject([{ value: 'first' }]);
-  const other = await connect({ ...to, log: name });
-  const appends = [log, other].flatMap((each) => keys.map((key) => each.append(key, { key })));
-  await Promise.all([log.close(), other.close(), ...appends]);
+  const clients = await Promise.all([open(), open()]);
+  const logs = clients.map((each) => each.log(name));
+  expect((await logs[0]!.locate())?.partitions).toHaveLength(3);
+  await logs[0]!.append('first', { key: 'a' });
+  expect(await all(logs[0]!.read())).toMatchObject([{ value: 'first' }]);
+  const appends = logs.flatMap((each) => keys.map((key) => each.append(key, { key })));
+  await Promise.all([...clients.map((each) => each.close()), ...appends]);
   expect(await all(client.log(name).read())).toHaveLength(13);
-  await expect(connect({ ...to, log: `${name}x` })).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+  await expect(client.log(`${name}x`).locate()).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
 });
 
 test('one name reads the dead letters of all partitions', async () => {
   const { name } = await newLog(3);
-  await using letters = await connect({
-    servers: cluster.addresses,
-    insecure: true,
-    codec: text(),
-    log: `${name}.dead`,
-  });
+  await using reader = await open();
+  const letters = reader.log(`${name}.dead`);
+  expect(await letters.locate()).toBeUndefined();
   expect(await all(letters.read())).toEqual([]);
   const followed = all(letters.read({ follow: true, limit: 2 }));
   const consumer = client.consumer({ group: name, logs: name, maxAttempts: 1, on: { error() {}, deadLetter() {} } });

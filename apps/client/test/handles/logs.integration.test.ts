@@ -1,6 +1,6 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { type Commitlog, connect, type LogDescription, text } from '../../src/index.js';
+import { type Commitlog, connect, type LogDescription, type LogHandle, text } from '../../src/index.js';
 
 let cluster: TestCluster;
 let client: Commitlog<string>;
@@ -15,7 +15,7 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-async function valuesOf(log: Commitlog<string>): Promise<string[]> {
+async function valuesOf(log: LogHandle<string>): Promise<string[]> {
   const values: string[] = [];
   for await (const { value } of log.read()) values.push(value);
   return values;
@@ -33,13 +33,13 @@ describe('logs of a cluster', () => {
     for (const name of names) await client.logs.create(name, { replicas: 1 });
     const logs = names.map((name) => client.log(name));
     expect(await valuesOf(logs[0]!)).toEqual([]);
-    await client.append('of default');
+    await client.log('default').append('of default');
     const appended = await Promise.all(
       logs.flatMap((log) => ['a', 'b'].map((value) => log.append(`${value} of ${log.name}`))),
     );
     expect(appended.map(({ offset }) => offset)).toEqual([0, 1, 0, 1, 0, 1]);
     for (const log of logs) expect(await valuesOf(log)).toEqual([`a of ${log.name}`, `b of ${log.name}`]);
-    expect(await valuesOf(client)).toEqual(['of default']);
+    expect(await valuesOf(client.log('default'))).toEqual(['of default']);
   });
 
   test('are purged by id or by name', async () => {
@@ -88,7 +88,7 @@ describe('logs of a cluster', () => {
 
   test('are trimmed, `default` too', async () => {
     await client.logs.create('trimmed');
-    for (const log of [client.log('trimmed'), client]) {
+    for (const log of [client.log('trimmed'), client.log('default')]) {
       await log.append('old');
       const { offset } = await log.append('new');
       expect(await client.logs.trim(log.name, { before: offset })).toBe(offset);
@@ -133,8 +133,6 @@ describe('logs of a cluster', () => {
     const error = { code: 'LOG_NOT_FOUND', message: expect.stringContaining('did you mean "invoices"?') };
     await expect(client.log('invioces').append('x')).rejects.toMatchObject(error);
     await expect(valuesOf(client.log('invioces'))).rejects.toMatchObject(error);
-    const settings = { servers: cluster.addresses, insecure: true, log: 'invioces' };
-    await expect(connect(settings)).rejects.toMatchObject(error);
     expect(() => client.log('a//b')).toThrow(expect.objectContaining({ code: 'INVALID_ARGUMENT' }));
   });
 
@@ -145,7 +143,7 @@ describe('logs of a cluster', () => {
     await log.close();
     await expect(log.append('two')).rejects.toMatchObject({ code: 'CLOSED' });
     expect((await client.log('closed').append('two')).offset).toBe(1);
-    await client.append('still open');
+    await client.log('default').append('still open');
   });
 });
 
@@ -153,13 +151,13 @@ test('the first append creates a log, if the servers allow it', async () => {
   const small = await createTestCluster({ nodes: 1, settings: { 'auto-create': true } });
   try {
     const to = { servers: small.addresses, insecure: true, deadline: '1min' } as const;
-    const log = await connect({ ...to, codec: text(), log: 'shops/new' });
+    await using creating = await connect({ ...to, codec: text() });
+    const log = creating.log('shops/new');
     await expect(valuesOf(log)).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
     await log.append('tea');
-    await log.log('shops/newer').append('coffee');
+    await creating.log('shops/newer').append('coffee');
     expect(await valuesOf(log)).toEqual(['tea']);
-    expect(await listed(log.logs.list({ prefix: 'shops/' }))).toEqual(['shops/new', 'shops/newer']);
-    await log.close();
+    expect(await listed(creating.logs.list({ prefix: 'shops/' }))).toEqual(['shops/new', 'shops/newer']);
   } finally {
     await small.stop();
   }

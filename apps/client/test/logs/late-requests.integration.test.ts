@@ -220,7 +220,7 @@ test('resets of different logs in one group do not refuse each other', async () 
 test('a late request to open a producer does not fence it', async () => {
   const { admin, arrive } = await delayed('openProducer', 'PRODUCER_FENCED');
 
-  await admin.producer({ name: 'till' }).open();
+  await admin.log('default').producer({ name: 'till' }).open();
 
   await arrive();
 });
@@ -232,10 +232,10 @@ test('a producer that was closed while it opened does not fence its successor', 
     await first.close();
     throw new ApiError('UNAVAILABLE', 'the connection was lost');
   });
-  const first = admin.producer({ name: 'shop' });
+  const first = admin.log('default').producer({ name: 'shop' });
   await expect(first.open()).rejects.toMatchObject({ code: 'CLOSED' });
 
-  await admin.producer({ name: 'shop' }).open();
+  await admin.log('default').producer({ name: 'shop' }).open();
 
   await expect(held!()).rejects.toMatchObject({ code: 'PRODUCER_FENCED' });
 });

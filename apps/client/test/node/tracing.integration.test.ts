@@ -110,7 +110,9 @@ test('each attempt runs in a linked span, whose context its results carry', asyn
     { ...common, options: { attributes: { 'error.type': 'RangeError' } } },
     { ...common, options: { kind: SpanKind.CONSUMER, attributes: { 'messaging.consumer.group.name': 'billing' } } },
   ]);
-  expect(`${(await client.get(0)).header('traceparent')}`).toBe(`00-${active[1]!.traceId}-${active[1]!.spanId}-01`);
+  expect(`${(await client.log('default').get(0)).header('traceparent')}`).toBe(
+    `00-${active[1]!.traceId}-${active[1]!.spanId}-01`,
+  );
   expect(namesIn(starter)).toEqual(['request']);
 });
 

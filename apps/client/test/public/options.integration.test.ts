@@ -9,50 +9,56 @@ const first = (items: AsyncIterable<unknown>) => items[Symbol.asyncIterator]().n
 
 const calls = {
   connect: (_, options) => connect({ ...unconnected, ...(options as object) }),
-  append: (log, options) => log.append(value, options),
-  appendBatch: (log, options) => log.appendBatch([{ value }], options),
-  delete: (log, options) => log.delete('a', options),
-  transaction: (log, options) => log.transaction([{ log: 'a', records: [{ value }] }], options),
-  producer: (log, options) => log.producer(options),
-  'producer.append': (log, options) => log.producer().append(value, options),
-  'producer.appendBatch': (log, options) => log.producer().appendBatch(...([[{ value }], options] as never as [[]])),
-  log: (log, options) => log.log('a', options),
-  table: (log, options) => log.table('a', options),
-  lookup: (log, options) => log.lookup('a', 'key', options),
-  run: (log, options) => log.consumer({ group: 'a', logs: 'a' }).run(...([() => {}, options] as never as [() => void])),
-  'groups.replay': (log, options) => first(log.groups.replay('a', options)),
-  read: (log, options) => log.read(options),
-  get: (log, options) => log.get(0, options),
-  consumer: (log, options) => log.consumer({ group: 'a', logs: 'a', ...(options as object) }),
-  runBatches: (log, options) => {
-    const group = log.consumer({ group: 'a', logs: 'a' });
+  append: (client, options) => client.log('default').append(value, options),
+  appendBatch: (client, options) => client.log('default').appendBatch([{ value }], options),
+  delete: (client, options) => client.log('default').delete('a', options),
+  transaction: (client, options) => client.transaction([{ log: 'a', records: [{ value }] }], options),
+  producer: (client, options) => client.log('default').producer(options),
+  'producer.append': (client, options) => client.log('default').producer().append(value, options),
+  'producer.appendBatch': (client, options) =>
+    client
+      .log('default')
+      .producer()
+      .appendBatch(...([[{ value }], options] as never as [[]])),
+  log: (client, options) => client.log('a', options),
+  table: (client, options) => client.table('a', options),
+  lookup: (client, options) => client.lookup('a', 'key', options),
+  run: (client, options) =>
+    client.consumer({ group: 'a', logs: 'a' }).run(...([() => {}, options] as never as [() => void])),
+  'groups.replay': (client, options) => first(client.groups.replay('a', options)),
+  read: (client, options) => client.log('default').read(options),
+  get: (client, options) => client.log('default').get(0, options),
+  consumer: (client, options) => client.consumer({ group: 'a', logs: 'a', ...(options as object) }),
+  runBatches: (client, options) => {
+    const group = client.consumer({ group: 'a', logs: 'a' });
     return Promise.all([group.runBatches(() => {}, options), group.close()]);
   },
-  transform: (log, options) => {
-    const group = log.consumer({ group: 'a', logs: 'a' });
+  transform: (client, options) => {
+    const group = client.consumer({ group: 'a', logs: 'a' });
     return Promise.all([group.transform({ to: 'b', codec: text(), ...(options as object) }, () => []), group.close()]);
   },
-  partitioned: (log, options) => log.partitioned('a', 2, options),
-  'logs.create': (log, options) => log.logs.create('a', options),
-  'logs.change': (log, options) => log.logs.change('a', options),
-  'logs.list': (log, options) => first(log.logs.list(options)),
-  'logs.trim': (log, options) => log.logs.trim('a', { before: 0, ...(options as object) }),
-  'logs.delete': (log, options) => log.logs.delete(...(['a', options] as unknown as [string])),
-  'logs.purge': (log, options) => log.logs.purge('a', { id: 'a', ...(options as object) }),
-  'logs.undelete': (log, options) => log.logs.undelete('a', options),
-  'logs.createToken': (log, options) => log.logs.createToken({ logs: 'a', allow: 'consume', ...(options as object) }),
-  'groups.list': (log, options) => first(log.groups.list(options)),
-  'groups.describe': (log, options) => log.groups.describe('a', options),
-  'groups.reset': (log, options) => log.groups.reset('a', { to: 'start', ...(options as object) }),
-  'transactions.list': (log, options) => first(log.transactions.list(options)),
-} satisfies Record<string, (log: Commitlog, options: never) => unknown>;
+  partitioned: (client, options) => client.partitioned('a', 2, options),
+  'logs.create': (client, options) => client.logs.create('a', options),
+  'logs.change': (client, options) => client.logs.change('a', options),
+  'logs.list': (client, options) => first(client.logs.list(options)),
+  'logs.trim': (client, options) => client.logs.trim('a', { before: 0, ...(options as object) }),
+  'logs.delete': (client, options) => client.logs.delete(...(['a', options] as unknown as [string])),
+  'logs.purge': (client, options) => client.logs.purge('a', { id: 'a', ...(options as object) }),
+  'logs.undelete': (client, options) => client.logs.undelete('a', options),
+  'logs.createToken': (client, options) =>
+    client.logs.createToken({ logs: 'a', allow: 'consume', ...(options as object) }),
+  'groups.list': (client, options) => first(client.groups.list(options)),
+  'groups.describe': (client, options) => client.groups.describe('a', options),
+  'groups.reset': (client, options) => client.groups.reset('a', { to: 'start', ...(options as object) }),
+  'transactions.list': (client, options) => first(client.transactions.list(options)),
+} satisfies Record<string, (client: Commitlog, options: never) => unknown>;
 
 type Call = keyof typeof calls;
 
 async function call(name: Call, options: unknown): Promise<unknown> {
-  const log = await connect(unconnected);
-  onTestFinished(() => log.close().catch(() => {}));
-  return await calls[name](log, options as never);
+  const client = await connect(unconnected);
+  onTestFinished(() => client.close().catch(() => {}));
+  return await calls[name](client, options as never);
 }
 
 test.each<[Call, object, string]>([
@@ -70,7 +76,7 @@ test.each<[Call, object, string]>([
   ['read', { cursor: 'a', atleast: { offset: 1 } }, 'atLeast'],
   ['get', { log_id: 'a' }, 'logId'],
   ['consumer', { deadletterLog: false }, 'deadLetterLog'],
-  ['connect', { Log: 'a' }, 'log'],
+  ['connect', { Zone: 'a' }, 'zone'],
   ['partitioned', { Replicas: 5 }, 'replicas'],
   ['logs.create', { content_type: 'application/json' }, 'contentType'],
   ['logs.create', { retention: { maxAge: '1d', max_bytes: 1 } }, 'maxBytes'],
@@ -150,6 +156,7 @@ test.each<[Call, unknown, string]>([
   ['consumer', { on() {} }, 'on: expected an object'],
   ['consumer', { from: { offset: 1, time: 1 } }, 'expected either offset or time'],
   ['connect', { tls: { passphrase: 'a' } }, 'tls has no option "passphrase"'],
+  ['connect', { log: 'a' }, "client.log('orders')"],
   ['connect', { insecure: 'false' }, 'insecure: expected true or false'],
   ['connect', { deadline: 5000 }, 'deadline: expected a duration'],
   ['groups.reset', { dryRun: 'true' }, 'dryRun: expected true or false'],

@@ -2,7 +2,7 @@ import { ApiError } from '@commitlog/api';
 import { encodeBatch, stampBatch } from '@commitlog/record';
 import { until } from '@commitlog/simulation/test/until.js';
 import { afterEach, describe, expect, test } from 'vitest';
-import { type Commitlog, connect, text } from '../../src/index.js';
+import { connect, type LogHandle, text } from '../../src/index.js';
 import { FakeServer, gone, response, storedBatch } from '../fake-server.js';
 import { roundTrips, SimulatedTime } from '../simulated-time.js';
 
@@ -17,14 +17,14 @@ type Read = Parameters<typeof FakeServer.start>[0];
 /** The deadline of tests in simulated time. Connecting takes real time, also on a busy machine. */
 const longDeadlineMs = 60_000;
 
-async function given(read: Read, deadlineMs = 5000): Promise<{ server: FakeServer; log: Commitlog<string> }> {
+async function given(read: Read, deadlineMs = 5000): Promise<{ server: FakeServer; log: LogHandle<string> }> {
   const server = await FakeServer.start(read);
-  const log = await connect({ servers: server.address, insecure: true, codec: text(), deadline: `${deadlineMs}ms` });
+  const client = await connect({ servers: server.address, insecure: true, codec: text(), deadline: `${deadlineMs}ms` });
   open.push(
     () => server.stop(),
-    () => log.close(),
+    () => client.close(),
   );
-  return { server, log };
+  return { server, log: client.log('default') };
 }
 
 /** Reports the start of the read, and sends nothing else. */

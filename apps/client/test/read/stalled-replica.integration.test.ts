@@ -11,7 +11,7 @@ test('following reads leave a follower whose disk is full', async () => {
   const client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: '2min' });
   onTestFinished(() => client.close());
   await client.logs.create('orders');
-  const logs = [client, client.log('orders')];
+  const logs = [client.log('default'), client.log('orders')];
   const append = (value: string) => Promise.all(logs.map((log) => log.append(value)));
   await append('first');
   // The followers take turns, so each has reads of both logs.

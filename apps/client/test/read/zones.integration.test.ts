@@ -10,14 +10,14 @@ test('a client reads in its zone, unless a leader reports that node as behind', 
   await vi.waitUntil(() => nodes.every(({ zones }) => zones.size === 2), { timeout: 60_000 });
   const settings = { servers: cluster.addresses[0]!, insecure: true, codec: text(), deadline: '60s' } as const;
   await using writer = await connect(settings);
-  await writer.append('one');
+  await writer.log('default').append('one');
   const reads = nodes.map(({ log }) => vi.spyOn(log, 'read'));
   /** The nodes that serve four reads of a new client. */
   const readersFor = async (zone: string) => {
     for (const read of reads) read.mockClear();
-    await using log = await connect({ ...settings, zone });
+    await using client = await connect({ ...settings, zone });
     for (let count = 0; count < 4; count += 1) {
-      for await (const { value } of log.read({ follow: true, limit: 1 })) expect(value).toBe('one');
+      for await (const { value } of client.log('default').read({ follow: true, limit: 1 })) expect(value).toBe('one');
     }
     return [...cluster.agents.keys()].filter((_, at) => reads[at]!.mock.calls.length > 0);
   };
