@@ -1,5 +1,6 @@
 import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire';
 import { bufferOf } from '@commitlog/runtime';
+import { SyncRequest, SyncResponse, SyncStreamRequest, SyncStreamResponse } from '../generated/log/v1/groups.js';
 import type { Codec } from '../service.js';
 
 /**
@@ -7,6 +8,9 @@ import type { Codec } from '../service.js';
  * times that size, so a limit on bytes is not enough.
  */
 const wordsMax = 262_144;
+/** These messages list all logs of a worker: up to 20,000, with 12 to 32 tags and lengths each. */
+const syncCodecs = new Set<unknown>([SyncRequest, SyncResponse, SyncStreamRequest, SyncStreamResponse]);
+const syncWordsMax = 655_360;
 
 /**
  * A writer keeps the memory of the longest message it has written. After a message longer than this
@@ -40,10 +44,10 @@ export function encode<T>(codec: Codec<T>, message: T): Buffer {
  * Fields of type `bytes` are views of the received buffer. They cost no copy, but each keeps the
  * whole message in memory.
  *
- * @throws Error for more than 262,144 tags and lengths, and errors of the generated code
+ * @throws Error for too many tags and lengths, and errors of the generated code
  */
 export function decode<T>(codec: Codec<T>, bytes: Uint8Array): T {
-  const reader = new BoundedReader(bytes);
+  const reader = new BoundedReader(bytes, syncCodecs.has(codec) ? syncWordsMax : wordsMax);
   const message = codec.decode(reader);
   if (reader.pos !== reader.len) throw new Error(`the message ends at byte ${reader.pos} of ${reader.len}`);
   return message;
@@ -61,10 +65,12 @@ const uint32Max = 2 ** 32 - 1;
 
 /** Limits the number of tags and lengths, including those of unknown fields. */
 class BoundedReader extends BinaryReader {
+  readonly wordsMax: number;
   words = 0;
 
-  constructor(bytes: Uint8Array) {
+  constructor(bytes: Uint8Array, max: number) {
     super(bytes);
+    this.wordsMax = max;
     this.uint32 = readWord;
   }
 }
@@ -74,6 +80,6 @@ const { uint32: readUint32 } = new BinaryReader(new Uint8Array(0));
 /** One function for all readers: V8 optimizes calls of a function that is always the same. */
 function readWord(this: BoundedReader): number {
   this.words += 1;
-  if (this.words > wordsMax) throw new Error(`it has more than ${wordsMax} tags and lengths`);
+  if (this.words > this.wordsMax) throw new Error(`it has more than ${this.wordsMax} tags and lengths`);
   return readUint32.call(this);
 }
