@@ -12,7 +12,7 @@ import { subjectOf } from '@commitlog/auth/server';
 import { gapsRefused } from '@commitlog/broker/internal';
 import type { SystemStore } from '@commitlog/cluster';
 import { replayGroupOf } from '@commitlog/record';
-import type { Clock, Logger } from '@commitlog/runtime';
+import { type Clock, type Logger, Pace } from '@commitlog/runtime';
 import { GroupAdministration, requireNoKafkaMembers } from './administration/administration.js';
 import { CursorRestore } from './administration/cursor-restore.js';
 import { KafkaExpiry } from './kafka/kafka-expiry.js';
@@ -86,6 +86,8 @@ interface MemberRequest {
 const waitingSyncEveryMs = 100;
 /** Delay after a log has not answered. */
 const askAgainMs = 500;
+/** Number of logs that are asked for a position in one turn of the event loop. */
+const startsPerTurn = 32;
 /** Size of the progress in an answer: half of the largest message. */
 const answeredProgressBytesMax = 4 * 1024 * 1024;
 
@@ -115,8 +117,9 @@ export class GroupCoordinator {
   readonly #rounds: Rounds;
   readonly #replays: ReplayMembers;
   readonly #dueTimes: DueTimes = new DueTimes();
-  /** Logs that were asked for a position, as `<group> <log id>`. */
-  readonly #asked: Set<string> = new Set();
+  /** The ids of the logs that were asked for a position. */
+  readonly #asked: WeakMap<Group, Set<string>> = new WeakMap();
+  readonly #askingPace: Pace;
   /** Members whose requests were checked, by their messages: streams repeat them. */
   #checked: WeakMap<groupsV1.GroupMember, MemberRequest> = new WeakMap();
   /** The groups whose lack of members was logged. */
@@ -132,6 +135,7 @@ export class GroupCoordinator {
       onChange: (id) => this.#selections.changed(id),
       onPurged: (id) => this.#rounds.purged(id),
     });
+    this.#askingPace = new Pace({ clock: components.clock }, startsPerTurn);
     this.#access = access;
     this.#index = index;
     this.#selections = new Selections({ index, access });
@@ -140,7 +144,10 @@ export class GroupCoordinator {
       ...{ ...components, index, table },
       onSettled: (groups, ids) => {
         for (const group of groups) {
-          for (const wanted of group.wantedStarts()) void this.#findStart(group, wanted);
+          const asked = this.#asked.getOrInsertComputed(group, () => new Set());
+          for (const wanted of group.wantedStarts()) {
+            if (!asked.has(wanted.log)) void this.#findStart(group, wanted, asked);
+          }
           this.#warnOfUnassigned(group);
         }
         this.kafka.settled(groups);
@@ -380,14 +387,14 @@ export class GroupCoordinator {
   }
 
   /** Finds out where the next owner of a log begins. If that fails, a later round tries again. */
-  async #findStart(group: Group, wanted: WantedStart): Promise<void> {
+  async #findStart(group: Group, wanted: WantedStart, asked: Set<string>): Promise<void> {
     const { log: id, cursor, from } = wanted;
-    const key = `${group.name} ${id}`;
     const log = this.#index.get(id);
-    if (log === undefined || this.#asked.has(key)) return;
-    this.#asked.add(key);
+    if (log === undefined) return;
+    asked.add(id);
     const { positions, clock, logger } = this.#with;
     try {
+      await this.#askingPace.next();
       // A new log has only records that the group must get.
       const isNew = cursor === undefined && isNewer(log, group);
       // If it continues keys that the group reads, the owner must report even those that are gone.
@@ -397,10 +404,10 @@ export class GroupCoordinator {
       const { offset, stableEndOffset } = await positions.find(log.name, start, log.id);
       // A group that begins at the end must get all records of a transaction that commits later.
       if (this.#index.get(id)?.name === log.name) group.startAt(wanted, isContinued ? 0 : (stableEndOffset ?? offset));
-      this.#asked.delete(key);
+      asked.delete(id);
     } catch (error) {
       logger.warn({ error, group: group.name, log: log.name }, 'a consumer group cannot begin to read a log yet');
-      clock.after(askAgainMs, () => this.#asked.delete(key));
+      clock.after(askAgainMs, () => asked.delete(id));
     }
   }
 }

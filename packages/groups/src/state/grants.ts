@@ -7,6 +7,12 @@ import type { From, Member, MemberReport } from './member.js';
 import type { Plan, Vacancy } from './plan.js';
 import { granted, isSplittable } from './shares.js';
 
+/**
+ * Maximum number of logs that a group gives out in one round. The coordinator stores each, and its
+ * owner begins to read it, and both must be done long before the owner's lease ends.
+ */
+export const grantsMax = 1000;
+
 /** A log that waits for the offset at which its next owner begins. */
 export interface WantedStart {
   readonly log: string;

@@ -1,7 +1,7 @@
 import { AncestorWaits, type GroupLogs } from './ancestor-waits.js';
 import { orphaned } from './crashes.js';
 import { Cursors, type GroupChanges, type StoredCursors } from './cursors.js';
-import { Grants, type WantedStart } from './grants.js';
+import { Grants, grantsMax, type WantedStart } from './grants.js';
 import {
   firstCursor,
   type Job,
@@ -67,7 +67,8 @@ export class Group {
   readonly #grants: Grants;
   readonly #reports: MemberReports;
   #unreadAncestors: ReadonlyMap<string, string> = new Map();
-  #plannedMs = 0;
+  /** When the plan was made, or a member last got a log. */
+  #advancedMs = 0;
   #endingMs = Number.POSITIVE_INFINITY;
   #isDeleted = false;
 
@@ -134,7 +135,7 @@ export class Group {
     for (const member of this.#members.values()) this.#checkLease(member, nowMs);
     if (this.#plan.isStale || this.#plan.deferred.some((log) => !this.#ancestors.mustWait(log))) this.#makePlan(nowMs);
     this.#unreadAncestors = this.#ancestors.findUnread();
-    for (const vacancy of this.#plan.vacancies) this.#grants.fill(vacancy, this.record);
+    this.#fillVacancies(nowMs);
   }
 
   /** The free logs whose next owner needs to know where to begin. */
@@ -176,8 +177,11 @@ export class Group {
   logsOf(id: string): readonly (readonly [log: string, cursor: StoredCursor])[] {
     const found: [string, StoredCursor][] = [];
     const { logs = [], report } = this.#members.get(id) ?? {};
-    const isHeld = (log: string): boolean =>
-      report?.held.some((held) => held.log === log && this.owns(id, log, held.epoch)) === true;
+    let heldLogs: ReadonlySet<string> | undefined;
+    const isHeld = (log: string): boolean => {
+      heldLogs ??= new Set(report?.held.filter((held) => this.owns(id, held.log, held.epoch)).map((held) => held.log));
+      return heldLogs.has(log);
+    };
     for (const log of logs) {
       // After a reset of an ancestor.
       if (this.#ancestors.mustWait(log)) continue;
@@ -233,7 +237,7 @@ export class Group {
 
   /** Whether a member will get a log soon, and should ask for it. */
   isWaiting(id: string, nowMs: number): boolean {
-    if (nowMs - this.#plannedMs > impatientMs) return false;
+    if (nowMs - this.#advancedMs > impatientMs) return false;
     return this.#plan.deferred.length > 0 || this.#plan.isWaiting(id);
   }
 
@@ -415,8 +419,18 @@ export class Group {
     for (const log of keptLogs) this.#cursors.change(log, withoutKeptOf(this.cursors.get(log)!, id));
   }
 
+  #fillVacancies(nowMs: number): void {
+    const { vacancies } = this.#plan;
+    const before = vacancies.size;
+    for (const vacancy of vacancies) {
+      if (before - vacancies.size === grantsMax) break;
+      this.#grants.fill(vacancy, this.record);
+    }
+    if (vacancies.size < before) this.#advancedMs = nowMs;
+  }
+
   #makePlan(nowMs: number): void {
     this.#plan.update();
-    this.#plannedMs = nowMs;
+    this.#advancedMs = nowMs;
   }
 }
