@@ -31,7 +31,8 @@ export class CallStarts {
   readonly #clock: Clock;
   readonly #unansweredMax: number;
   readonly #unanswered = new Set<Attempt>();
-  readonly #waiting = new Queue<Attempt>();
+  /** By kind, without empty queues. The kind whose turn is next comes first. */
+  readonly #waiting = new Map<string, Queue<Attempt>>();
   #answeredMs = Number.NEGATIVE_INFINITY;
   /** Runs while attempts wait. */
   #stallTimer: Timer | undefined;
@@ -42,12 +43,13 @@ export class CallStarts {
     this.#unansweredMax = unansweredMax;
   }
 
-  enter(): CallStart {
+  /** @param kind kinds take turns, so that a burst of one does not hold up the others */
+  enter(kind = ''): CallStart {
     const sinceMs = this.#clock.monotonicMs();
     const waited = this.#unanswered.size < this.#unansweredMax ? undefined : Promise.withResolvers<number>();
     const attempt: Attempt = { isOver: false, begin: () => waited?.resolve(Math.max(0, this.#answeredMs - sinceMs)) };
     if (waited === undefined) this.#unanswered.add(attempt);
-    else this.#waiting.push(attempt);
+    else this.#waiting.getOrInsertComputed(kind, () => new Queue()).push(attempt);
     this.#watch();
     const end = (): void => {
       if (attempt.isOver) return;
@@ -64,8 +66,11 @@ export class CallStarts {
   }
 
   #admit(): void {
-    while (this.#waiting.length > 0 && this.#unanswered.size < this.#unansweredMax) {
-      const attempt = this.#waiting.shift()!;
+    for (const [kind, queue] of this.#waiting) {
+      if (this.#unanswered.size >= this.#unansweredMax) break;
+      const attempt = queue.shift()!;
+      this.#waiting.delete(kind);
+      if (queue.length > 0) this.#waiting.set(kind, queue);
       if (!attempt.isOver) this.#unanswered.add(attempt);
       attempt.begin();
     }
@@ -73,7 +78,7 @@ export class CallStarts {
   }
 
   #watch(): void {
-    if (this.#waiting.length === 0) {
+    if (this.#waiting.size === 0) {
       this.#stallTimer?.cancel();
       this.#stallTimer = undefined;
       return;

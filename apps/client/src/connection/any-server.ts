@@ -22,6 +22,8 @@ export interface AnyServerOptions<C = Condition> {
    * leaves time for another server. A node with a full disk may never answer. Default: false.
    */
   readonly isShortRead?: boolean;
+  /** In a burst of calls, the two kinds and all other calls take turns. */
+  readonly kind?: 'lookup' | 'transaction';
   /** Shortens the client's deadline for this call. */
   readonly deadlineMs?: number;
   /** Ends the message of a missed deadline. Default: the advice to check the majority. */
@@ -37,6 +39,7 @@ export interface AnyServerOptions<C = Condition> {
 }
 
 const majorityAdvice = 'check that a majority of the nodes is running';
+const burstAdvice = 'make fewer calls at a time on this client, or allow a longer deadline';
 
 /**
  * Makes a call that every server of the cluster answers. Repeats it until one does.
@@ -48,7 +51,8 @@ export async function askAnyServer<T, C extends object = Condition>(
   call: (how: CallTimeout, condition: C) => Promise<T>,
   options: AnyServerOptions<C> = {},
 ): Promise<T> {
-  const { isRepeatable = true, isShortRead = false, deadlineAdvice, signal, readCondition } = options;
+  const { isRepeatable = true, isShortRead = false, signal, readCondition } = options;
+  let { deadlineAdvice } = options;
   const { clock, random } = scope.components;
   const deadlineMs = Math.min(options.deadlineMs ?? Number.POSITIVE_INFINITY, scope.init.deadlineMs);
   let endMs = clock.monotonicMs() + deadlineMs;
@@ -65,7 +69,7 @@ export async function askAnyServer<T, C extends object = Condition>(
   for (;;) {
     if (scope.isClosed) throw closed('the client');
     if (signal?.aborted) throw aborted(signal);
-    const start = scope.connections.requestStarts.enter();
+    const start = scope.connections.requestStarts.enter(options.kind);
     try {
       if (start.turn !== undefined) {
         const timer = isPatient ? undefined : clock.after(Math.max(0, endMs - clock.monotonicMs()), start.end);
@@ -78,6 +82,8 @@ export async function askAnyServer<T, C extends object = Condition>(
           endMs += busyMs;
           attemptEndMs += busyMs;
         } else if (clock.monotonicMs() >= endMs) {
+          // Servers that have answered other calls meanwhile are not the cause.
+          if (busyMs > 0) deadlineAdvice = burstAdvice;
           throw new ApiError('DEADLINE_EXCEEDED', 'the call waited behind others until its deadline');
         }
       }

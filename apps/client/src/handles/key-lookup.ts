@@ -28,6 +28,7 @@ export async function lookUpKey<T>(
     maxBytes: maxBytes === undefined ? undefined : BigInt(maxBytes),
   };
   const options = {
+    kind: 'lookup' as const,
     deadlineAdvice,
     isShortRead: maxBytes === undefined,
     signal,

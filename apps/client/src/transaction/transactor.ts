@@ -207,7 +207,7 @@ export class Transactor {
 
   #ask<T>({ signal, endMs }: Call, call: (how: CallTimeout) => Promise<T>): Promise<T> {
     const deadlineMs = endMs - this.#scope.components.clock.monotonicMs();
-    return askAnyServer(this.#scope, call, { signal, deadlineMs });
+    return askAnyServer(this.#scope, call, { kind: 'transaction', signal, deadlineMs });
   }
 }
 

@@ -73,3 +73,30 @@ test.each([
   await Promise.all([...earlier, clock.pass(6000)]);
   expect(events).toEqual([code]);
 });
+
+function busyScope(clock: VirtualClock) {
+  const scope = {
+    init: { deadlineMs: 1050, isPatient: true },
+    components: { clock, random },
+    connections: { requireFittingTls() {}, requestStarts: new CallStarts(clock, 2) },
+  } as never;
+  const lookup = { kind: 'lookup' } as const;
+  for (let count = 0; count < 100; count += 1) void askAnyServer(scope, () => sleep(100, clock), lookup);
+  return scope;
+}
+
+test('sends a transaction without waiting for all earlier lookups', async () => {
+  const clock = new VirtualClock();
+  const events: string[] = [];
+  void askAnyServer(busyScope(clock), async () => events.push('sent'), { kind: 'transaction' });
+  await clock.pass(150);
+  expect(events).toEqual(['sent']);
+});
+
+test('blames the other calls, not the nodes, if a call has only waited for its turn', async () => {
+  const clock = new VirtualClock();
+  const call = askAnyServer(busyScope(clock), async () => {}, { kind: 'lookup', deadlineMs: 500 });
+  const [{ message }] = await Promise.all([call.catch((error) => error), clock.pass(600)]);
+  expect(message).toContain('make fewer calls at a time');
+  expect(message).not.toContain('majority');
+});
