@@ -45,7 +45,7 @@ export class ConnectedWorld implements GroupWorld {
       // The next call goes to any server, which passes it on.
       cluster.coordinatorId = undefined;
       if (stream !== undefined && isElsewhere(error)) return await this.sync(request, timeoutMs);
-      return rethrow(error);
+      return rethrow(error instanceof ApiError && error.code === 'DEADLINE_EXCEEDED' ? unanswered(timeoutMs) : error);
     }
   }
 

@@ -16,6 +16,8 @@ interface ConsumerEventsComponents {
 
 /** Calls may fail for this long during a change of leader, which needs no attention. */
 const leaderChangeMs = 5000;
+/** A member's calls may time out for this long on a busy cluster. They then get a longer limit. */
+const busyMs = 2000;
 
 /** Tells the program what happens to its consumer. Prints problems for which it has no callback. */
 export class ConsumerEvents {
@@ -104,7 +106,9 @@ export class ConsumerEvents {
   }
 
   syncFailed(error: CommitlogError): void {
-    this.#syncFailingSinceMs ??= this.#with.clock.monotonicMs();
+    const nowMs = this.#with.clock.monotonicMs();
+    this.#syncFailingSinceMs ??= nowMs;
+    if (error.code === 'DEADLINE_EXCEEDED' && nowMs - this.#syncFailingSinceMs < busyMs) return;
     this.callFailed(error, this.#syncFailingSinceMs);
   }
 

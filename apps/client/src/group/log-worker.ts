@@ -392,7 +392,7 @@ export class LogWorker implements LogWork {
   // What the member says about the log (`LogWork`), and the end of the worker.
 
   lapsed(): void {
-    this.contexts.abort(new Error('the lease of the consumer has ended'));
+    if (!this.contexts.signal.aborted) this.contexts.abort(new Error('the lease of the consumer has ended'));
     this.#changes.notify();
   }
 

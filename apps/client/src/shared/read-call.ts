@@ -14,6 +14,8 @@ const aheadMax = 8;
  * each. It bounds memory.
  */
 const extraMax = 120;
+/** A server allows 10,000 reads on a call, and counts a cancelled one until it has ended. */
+const readsMax = 8192;
 
 /** One call to a server, with the reads of many logs. It ends with the last of them. */
 export class ReadCall {
@@ -28,6 +30,10 @@ export class ReadCall {
     this.#call = call;
     this.#onOver = onOver;
     void this.#receive();
+  }
+
+  get isFull(): boolean {
+    return this.#reads.size >= readsMax;
   }
 
   /** Reads a log, like a call of `Read`. */

@@ -96,10 +96,15 @@ test('a consumer joins although the stream reaches a server that does not coordi
 
 test('a consumer says that the coordinator has not answered in time', async () => {
   const members = [groupsV1.MemberState.fromPartial({ leaseMs: 3000, syncEveryMs: 10 })];
+  let calls = 0;
+  const untilEnd = (signal: AbortSignal) =>
+    new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve()));
   const client = await clientOf({
-    sync: () => ({ members, coordinator: 'n1' }),
-    syncStream: (_requests, { signal }) =>
-      new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve())),
+    sync: async (_request, { signal }) => {
+      if (calls++ > 0 && errors.length === 0) await untilEnd(signal);
+      return { members, coordinator: 'n1' };
+    },
+    syncStream: (_requests, { signal }) => untilEnd(signal),
   });
   const errors: unknown[] = [];
   const error = (reported: unknown): void => {
@@ -109,5 +114,5 @@ test('a consumer says that the coordinator has not answered in time', async () =
   const consumer = client.consumer({ group: 'billing', logs: 'orders', on: { error } });
   await consumer.run(() => {});
   expect(errors[0]).toMatchObject({ code: 'DEADLINE_EXCEEDED', retryable: true });
-  expect(String(errors[0])).toContain('did not answer within 1000 ms');
+  expect(String(errors[0])).toContain('the coordinator of the consumer groups did not answer');
 });

@@ -78,3 +78,18 @@ test.each([
   await world.pass(3000);
   expect(warnings).toEqual(counts.map((count) => expect.stringContaining(`skipped ${count} of log "jobs/0"`)));
 });
+
+test('on.error hears of missed deadlines only if the coordinator stays slow', async () => {
+  const error = vi.fn<() => void>();
+  const { world, consumer } = open({ error });
+  const late = new CommitlogError('DEADLINE_EXCEEDED', 'no answer in time', { retryable: true });
+  world.trouble = late;
+  void consumer.run(() => {});
+  await world.pass(1500);
+  world.trouble = undefined;
+  await world.pass(3000);
+  expect(error).not.toHaveBeenCalled();
+  world.trouble = late;
+  await world.pass(6000);
+  expect(error).toHaveBeenCalledWith(late);
+});

@@ -320,3 +320,16 @@ test.each([
   }
   expect(chosen).toEqual(expected);
 });
+
+test('opens another call for the reads that a server does not allow on one', async () => {
+  const { client, framedTo } = given();
+  const read = () =>
+    client
+      .read({ log: 'orders' } as logV1.ReadRequest, how())
+      [Symbol.asyncIterator]()
+      .next();
+  for (let count = 0; count < 10_100; count += 1) void read();
+  await turn();
+  // The first call has only the reads before the change to frames.
+  expect(framedTo).toHaveLength(3);
+});

@@ -15,6 +15,8 @@ const progressBytesMax = 4 * 1024 * 1024;
 const timeoutMs = 1000;
 /** The same for a cluster that needs so long to answer that members would lose their logs. */
 const slowTimeoutMs = 3000;
+/** Further time for each log in a call, in ms, up to that limit. Both sides work on every log. */
+const perLogMs = 0.2;
 
 /** What a call says for one member, and what happens with its answer. */
 export interface SyncedMember {
@@ -91,11 +93,13 @@ export class GroupSyncs {
     const { clock } = this.#world;
     const members = mostCrowdedFirst(this.#members, (member) => member);
     const sentMs = clock.monotonicMs();
-    const limitMs = this.#lateCalls > 1 ? slowTimeoutMs : timeoutMs;
+    let limitMs = this.#lateCalls > 1 ? slowTimeoutMs : timeoutMs;
     try {
       const room = { bytes: progressBytesMax };
       const requests = members.map((member) => member.request(room));
       limitErrorTexts(requests);
+      const logs = requests.reduce((sum, { held }) => sum + held.length, 0);
+      limitMs = Math.min(slowTimeoutMs, limitMs + Math.floor(logs * perLogMs));
       const calls: Promise<groupsV1.SyncResponse>[] = [];
       for (let at = 0; at < requests.length; at += membersMax) {
         calls.push(this.#world.sync({ members: requests.slice(at, at + membersMax) }, limitMs));

@@ -1,7 +1,7 @@
 import type { Clock } from '@commitlog/runtime';
 
-/** Number of logs that a client reads at the same time. A server allows 10,000 reads on a call. */
-const turnsMaxDefault = 8192;
+/** Number of logs that a client reads at the same time. They take up to 13 calls to a server. */
+const turnsMaxDefault = 100_000;
 /** While other logs wait, a turn ends after this time without a record, in ms. */
 const idleMs = 250;
 /** While other logs wait, a turn ends after this time in any case, in ms. */
