@@ -6,10 +6,13 @@ import { get } from 'node:https';
 import { createSecureContext } from 'node:tls';
 import { ApiChannel, groupsV1, logV1 } from '@commitlog/api';
 import type { Commitlog, WorkerSettings } from '@commitlog/client';
+import { Pace } from '@commitlog/runtime';
+import { nodeClock } from '@commitlog/runtime/node';
+import { descriptorSharesOf } from '../../../apps/agent/src/connection-limits.js';
+import { descriptorsMax } from '../../../apps/agent/src/node/descriptors.js';
 import { forEachNumber } from '../../../scripts/kit/load.js';
 import { kafkajsOf, patientKafkajs } from '../../cluster/kafka-access.js';
 import type { ProcessCluster } from '../../cluster/process-cluster.js';
-import { eventually } from '../../cluster/waiting.js';
 
 export interface Stage {
   readonly count: number;
@@ -29,6 +32,13 @@ export interface Burst {
 
 const value = Buffer.from('a record');
 const logsMax = 49_990;
+/** 10,000 with a `ulimit -n` of 32,768. The nodes have the same one as this process. */
+const { httpConnectionsMax } = descriptorSharesOf(descriptorsMax(), { hasHttp: true, kafkaListeners: 1 });
+/**
+ * One process plays all clients, and needs more CPU time for a handshake than a node. If it began
+ * all in one turn, it would miss their time limits by itself. It does not wait for the node.
+ */
+const dialing = new Pace({ clock: nodeClock }, 8);
 
 export const bursts: Readonly<Record<string, Burst>> = {
   'create-logs': each(logsMax, ({ patient }, at) => patient.logs.create(`chat/${at}`)),
@@ -79,7 +89,7 @@ export const bursts: Readonly<Record<string, Burst>> = {
   moves: each(200, ({ patient }, at) => compact(patient, `chat/${at}`), fillLogs),
   connections: each(4000, ({ cluster }) => connectAndAsk(cluster)),
   'kafka-connections': each(4000, async ({ cluster }) => (await kafkajsOf(cluster, patientKafkajs)).admin().connect()),
-  'http-connections': { limit: 9990, prepare: prepareHttpReads },
+  'http-connections': { limit: httpConnectionsMax - 10, prepare: prepareHttpReads },
 };
 
 /** A burst of one call for each number below the count. */
@@ -188,13 +198,12 @@ async function compact(client: Commitlog, log: string): Promise<void> {
   await client.logs.compact(log);
 }
 
-function connectAndAsk(cluster: ProcessCluster): Promise<unknown> {
+async function connectAndAsk(cluster: ProcessCluster): Promise<unknown> {
+  await dialing.next();
   const target = cluster.addressOf(cluster.nodes[0]!);
   const channel = new ApiChannel({ target }, { credentials: cluster.credentials('writer') });
   cluster.stopped.addEventListener('abort', () => channel.close());
-  const client = channel.client(logV1.LogDefinition);
-  // A handshake may time out, because one process makes all of them. The SDK tries again too.
-  return eventually(() => client.getServers({ log: '' }), { pauseMs: 1000 });
+  return await channel.client(logV1.LogDefinition).getServers({ log: '' });
 }
 
 /** Each live read has a connection of its own, and stays open. */
