@@ -92,6 +92,7 @@ export const shareMutants: readonly Mutant[] = [
   },
   {
     name: 'shares-before-the-upgrade',
+    isRare: true,
     trap: 'a log is split while a node of an earlier release may coordinate',
     patches: [{ file: 'packages/groups/src/coordinator.ts', find: ' && isKnown', replace: '' }],
   },
