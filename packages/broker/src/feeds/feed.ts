@@ -3,6 +3,7 @@ import {
   ApiError,
   awaitedAncestors,
   laterPlacesOf,
+  type Partitioning,
   type PartitionLayout,
   type PartitionProgress,
   type RecordPlace,
@@ -66,6 +67,8 @@ class Feed {
   readonly #buffer: PageBuffer;
   readonly #turns = new TaskLimit(turnsMax);
   readonly #started = new Map<number, PartitionFeed>();
+  /** That of `#logs`, whose own entries may already have the count of a later growth. */
+  #partitioning: Partitioning | undefined;
   /** These two have one entry for each partition. */
   #logs: readonly CatalogLog[] = [];
   #places: Place[] = [];
@@ -115,12 +118,14 @@ class Feed {
       }
       signal.throwIfAborted();
       this.#startPartitions();
-      const records = this.#withoutOutdated(this.#buffer.take());
+      const taken = this.#buffer.take();
+      const records = this.#withoutOutdated(taken);
       for (const at of new Set(records.map(({ partition }) => partition)))
         permissions.require('consume', this.#logs[at]!.name);
       const isReady: boolean = !wasReady && this.#logs.every((_, at) => this.#started.get(at)?.hasCaughtUp);
       wasReady ||= isReady;
-      if (records.length > 0 || isReady) yield this.#pageOf(records, isReady);
+      // A page without records still moves the reader's position.
+      if (taken.length > 0 || isReady) yield this.#pageOf(records, isReady);
       else if (this.#waiting !== undefined) yield this.#waitingPage();
       else await this.#buffer.filled.next(checkMs, signal);
     }
@@ -139,9 +144,8 @@ class Feed {
 
   /** `undefined` for a partition that is followed by its own name. */
   #layout(): PartitionLayout | undefined {
-    // A growth writes its count to the new partitions first.
-    const partitioning = this.#logs.at(-1)!.partition;
-    if (partitioning?.count !== this.#logs.length) return undefined;
+    const partitioning = this.#partitioning;
+    if (partitioning === undefined) return undefined;
     return { partitioning, generationEnds: this.#logs.map(({ partition }) => partition?.generationEnds ?? []) };
   }
 
@@ -194,6 +198,7 @@ class Feed {
     }
     followed.partitions += added;
     this.#logs = logs;
+    this.#partitioning = named?.partitioned;
     this.#places = this.#withNewPartitions(this.#places);
   }
 

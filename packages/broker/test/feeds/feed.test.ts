@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { setImmediate as settle } from 'node:timers/promises';
+import { partitioningOf, partitionOf } from '@commitlog/api';
 import { encodeBatch, stampBatch } from '@commitlog/record';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
@@ -123,4 +124,61 @@ it('partitions that wait for a transaction leave their turns to the others', asy
   expect(opened).toEqual(logs);
   ended.abort(new Error('the reader has left'));
   await expect(ready).rejects.toThrow('the reader has left');
+});
+
+/**
+ * A log that has grown from 1 to 2 partitions. A trim has removed the newer record of a key from
+ * partition 1, and partition 0 has the replaced one, followed by a record without a key.
+ *
+ * @param counts those in the entries of the partitions, which are read after that of the log
+ */
+function trimmedAfterGrowth(counts: readonly number[], laterRecord: Promise<unknown> = Promise.resolve()) {
+  const partitioned = { count: 2, hash: 'crc32', earlierCounts: [1] } as const;
+  const logs = ['state/0', 'state/1'];
+  const key = Buffer.from(['a', 'd'].find((each) => partitionOf(each, partitioned) === 1)!);
+  async function* read({ log }: Call, _: ReadOptions, { signal }: Caller) {
+    if (log === logs[1]) yield { bytes: Buffer.alloc(0), nextOffset: 1, endOffset: 1 };
+    for (const baseOffset of log === logs[0] ? [0, 1] : []) {
+      if (baseOffset === 1) await laterRecord;
+      const bytes = encodeBatch([{ key: baseOffset === 0 ? key : undefined, value: Buffer.from('1') }]);
+      stampBatch(bytes, { index: 1, term: 1, baseOffset, appendTime: 5 });
+      yield { bytes, nextOffset: baseOffset + 1, endOffset: 2 };
+    }
+    if (!signal.aborted) await once(signal, 'abort');
+  }
+  const bounds = async (log: string) =>
+    log === logs[0] ? { startOffset: 0, endOffset: 2 } : { startOffset: 1, endOffset: 1 };
+  const names = {
+    find: async (name: string) => ({ name, partitioned, logs }),
+    entryOf: async (name: string) => {
+      const index = logs.indexOf(name);
+      const partition = { ...partitioningOf(counts, 'crc32'), index, generationEnds: [index === 0 ? 2 : 0] };
+      return { log: { name, id: name, partition } };
+    },
+  };
+  const components = {
+    ...{ caller, names, permissions: new Permissions(caller), reader: { read, bounds }, followed: { partitions: 0 } },
+    ...{ clock: new SimulatedClock(), logs() {}, uses: { hold() {} } },
+  } as unknown as FeedComponents;
+  return follow('state', { from: 'start' }, components);
+}
+
+it.each([
+  ['after a growth', [1, 2]],
+  ['while the log grows again', [1, 2, 4]],
+])('leaves out a value whose newer record was trimmed, %s', async (_, counts) => {
+  expect(placesIn(await untilReady(trimmedAfterGrowth(counts)))).toEqual(['0:1']);
+});
+
+it('tells its position after records that it has left out', async () => {
+  const later = Promise.withResolvers<void>();
+  const pages = trimmedAfterGrowth([1, 2], later.promise);
+  const first = (await pages.next()).value!;
+  const next = pages.next();
+  await settle();
+  later.resolve();
+  const { records, position } = (await next).value!;
+  expect(records).toEqual([]);
+  expect(position).not.toBe(first.position);
+  await pages.return();
 });
