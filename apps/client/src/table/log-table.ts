@@ -236,25 +236,26 @@ export class LogTable<T> implements Table<T> {
       const { clock } = this.#with;
       const source = this.#newest!;
       const { partition: home, ...place } = await source.logs.append(encode(bytes, clock.wallMs()));
-      await this.#untilRead(home, place);
+      await this.#untilRead(key, home, place);
       // After a growth, a later write of the key may be in its next partition.
       const homes = source.generations.homesOf(bytes);
       const kept = [home, ...homes.slice(homes.indexOf(home))];
-      // A producer with another partitioner has written the key elsewhere. That record would hide
-      // this one if its leader's clock is ahead, and return once a tombstone has expired.
+      // A producer with another partitioner has written the key elsewhere. That record hides this
+      // one if its leader's clock is ahead, and a deletion must erase it.
       const others = source.partitionsOf(key, home).filter((partition) => !kept.includes(partition));
       if (source !== this.#newest) return;
       const tombstone = localCopyOf(tombstoneOf({ key: bytes }, clock.wallMs()));
       const deleteIn = async (partition: number): Promise<void> =>
-        this.#untilRead(partition, await source.logs.logs[partition]!.append(tombstone));
+        this.#untilRead(key, partition, await source.logs.logs[partition]!.append(tombstone));
       await Promise.all(others.map(deleteIn));
     })();
     return this.#with.handOut?.(written) ?? written;
   }
 
-  /** Waits until the table has read a record, or is closed. */
-  async #untilRead(partition: number, { offset, logId }: Written): Promise<void> {
+  /** Waits until the table shows the effect of a record, or is closed. */
+  async #untilRead(key: string, partition: number, { offset, logId }: Written): Promise<void> {
     const isRead = (): boolean => {
+      if (this.#shown!.held.has(key)) return false;
       const shown = this.#shown!.partitions[partition];
       // The append goes to a new log with the name even before the table knows of it.
       return shown !== undefined && shown.logId === (logId ?? shown.logId) && shown.nextOffset > offset;

@@ -64,6 +64,11 @@ export class ShownRows {
     return row === undefined ? [] : [row];
   }
 
+  /** Call this before the rows of a key change without an `update` for each. */
+  spread(key: string): void {
+    this.#spread.add(key);
+  }
+
   /** Call this when the row of a key in a partition has changed. @returns the row to show now */
   update(key: string, partition: number): Row | undefined {
     let row = this.#partitions[partition]!.rows.get(key);

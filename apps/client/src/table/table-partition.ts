@@ -9,6 +9,7 @@ import { Backoff, type Clock, type Random, sleep } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
+import { Changes } from '../waiting/changes.js';
 import type { Generations } from './generations.js';
 import { bytesOfRow, keyOf, type Row } from './rows.js';
 import type { TableBatches, TableLog, TableRead } from './table-logs.js';
@@ -65,6 +66,7 @@ export class TablePartition {
   readonly #index: number;
   readonly #with: TablePartitionComponents;
   readonly #stop = new AbortController();
+  readonly #progress = new Changes();
   /** Gets the records. It becomes `#shown` once it has caught up, so no key goes back in time. */
   #fold = emptyFold();
   #shown: Fold | undefined;
@@ -114,6 +116,30 @@ export class TablePartition {
 
   stop(): void {
     this.#stop.abort();
+    this.#progress.notify();
+  }
+
+  /** Waits until `rows` has all records from before the call, or until `stop`. Never rejects. */
+  async catchUp(): Promise<void> {
+    const { clock, random } = this.#with;
+    const { signal } = this.#stop;
+    const backoff = new Backoff(random);
+    while (!signal.aborted) {
+      const fold = this.#fold;
+      // The partition's own read meets the same error, and reports it.
+      const end = await this.#endAfter(fold.next).catch(() => undefined);
+      if (end === undefined) await sleep(backoff.nextMs(), clock, signal);
+      else {
+        while (!signal.aborted && fold === this.#fold && this.nextOffset < end) await this.#progress.next();
+        if (fold === this.#fold) return;
+      }
+    }
+  }
+
+  async #endAfter(position: Position): Promise<number | undefined> {
+    const batches = this.#batchesFrom(position);
+    for await (const _ of batches) break;
+    return batches.endOffset;
   }
 
   /** Never rejects. */
@@ -177,6 +203,7 @@ export class TablePartition {
       const isAtEnd = batch.nextOffset === batches.endOffset;
       fold.currentBytes = isAtEnd ? fold.bytes : Math.min(fold.currentBytes, fold.bytes);
       this.#with.onProgress(fold.bytes - bytesBefore);
+      this.#progress.notify();
       // Rows that are shown cannot be dropped ahead of their time.
       if (this.#isFull) return fold === this.#shown ? this.#loadAgain() : 'full';
     }
@@ -248,6 +275,7 @@ export class TablePartition {
     const { bytes } = this.#fold;
     this.#fold = emptyFold();
     this.#with.onProgress(-bytes);
+    this.#progress.notify();
   }
 
   #show(): void {
@@ -262,6 +290,7 @@ export class TablePartition {
       for (const key of this.#shown.rows.keys()) onChange(key);
     }
     onProgress(0);
+    this.#progress.notify();
   }
 }
 

@@ -3,6 +3,7 @@ import { isLocalTombstone, isTombstone, type RecordView } from '@commitlog/recor
 import type { CommitlogError } from '../errors.js';
 import type { RowChange } from './change-feed.js';
 import { Generations } from './generations.js';
+import { HeldKeys } from './held-keys.js';
 import { bytesOfKey, ShownRows } from './rows.js';
 import type { OpenLogs } from './table-logs.js';
 import { TablePartition, type TablePartitionComponents } from './table-partition.js';
@@ -35,6 +36,14 @@ export class TableSource {
   shown: ShownRows | undefined;
   /** Size of the rows. Of a partition that loads again, only the new ones count. */
   bytes = 0;
+  readonly held: HeldKeys = new HeldKeys({
+    catchUp: (partition) => this.partitions[partition]!.catchUp(),
+    onRelease: (keys, partition) => {
+      if (this.#stop.signal.aborted) return;
+      for (const key of keys) this.#changed(key, partition);
+      this.#progressed(0);
+    },
+  });
   readonly #limits: TableLimits;
   readonly #stop = new AbortController();
   readonly #with: TableSourceComponents;
@@ -60,11 +69,17 @@ export class TableSource {
     return this.partitions.find(({ problem }) => problem !== undefined)?.problem;
   }
 
-  /** The partitions with a row of a key, or with a tombstone that hides its row in one of them. */
+  /**
+   * The partitions that a write of a key must clear. After a deletion, those are all with a row.
+   * After a value, only those whose row or tombstone hides it, because a copy of the log would take
+   * a local tombstone for a deletion.
+   */
   partitionsOf(key: string, own: number): readonly number[] {
     const rows = this.shown?.allOf(key) ?? [];
-    const isHidden = rows.some((row) => row.partition === own && this.#tombstones.hides(key, row));
-    return [...rows, ...(isHidden ? [this.#tombstones.get(key)!] : [])].map(({ partition }) => partition);
+    const value = rows.find(({ partition }) => partition === own);
+    const isHidden = value !== undefined && this.#tombstones.hides(key, value);
+    const rivals = rows.filter(({ timeMs }) => timeMs >= (value?.timeMs ?? 0));
+    return [...rivals, ...(isHidden ? [this.#tombstones.get(key)!] : [])].map(({ partition }) => partition);
   }
 
   start(): void {
@@ -82,6 +97,10 @@ export class TableSource {
     this.#stop.abort();
     for (const partition of this.partitions) partition.stop();
     this.generations.wake();
+  }
+
+  get #areAllLoaded(): boolean {
+    return this.partitions.every(({ isLoaded }) => isLoaded);
   }
 
   #update(logs: OpenLogs): void {
@@ -120,9 +139,18 @@ export class TableSource {
   /** This comes before the record's own row, so that no older value is shown in between. */
   #noteTombstone(key: string, record: RecordView, place: Deletion): void {
     if (this.logs.logs.length === 1) return;
+    if (isLocalTombstone(record)) this.#hold(key, record.key!, place.partition);
     const earlier = this.#tombstones.get(key);
     if (earlier !== undefined && this.#follows(record.key!, place, earlier)) this.#tombstones.delete(key);
     if (isTombstone(record) && !isLocalTombstone(record)) this.#tombstones.add(key, place);
+  }
+
+  #hold(key: string, bytes: Buffer, partition: number): void {
+    const home = this.generations.homesOf(bytes).at(-1)!;
+    // A steady stream of deletions must not keep the table from being shown.
+    if (home === partition || (this.shown === undefined && this.#areAllLoaded)) return;
+    this.shown?.spread(key);
+    this.held.hold(this.shown && key, home);
   }
 
   /** Applies what a record means for the rows of other partitions. */
@@ -169,7 +197,7 @@ export class TableSource {
   }
 
   #changed(key: string, partition: number): void {
-    if (this.shown === undefined) return;
+    if (this.shown === undefined || this.held.has(key)) return;
     const previous = this.shown.byKey.get(key);
     this.#with.onChange({ key, previous, row: this.shown.update(key, partition) });
   }
@@ -177,7 +205,7 @@ export class TableSource {
   #progressed(addedBytes: number): void {
     this.bytes += addedBytes;
     this.#tombstones.limit(this.#limits.spareBytes, (key) => this.#dropHidden(key));
-    if (this.shown !== undefined || this.partitions.every(({ isLoaded }) => isLoaded)) {
+    if (this.shown !== undefined || (this.held.isIdle && this.#areAllLoaded)) {
       if (this.#mustCheckRows) this.#dropBeforeTrims();
       this.shown ??= new ShownRows(this.partitions, this.#tombstones);
     }

@@ -332,6 +332,33 @@ describe('with a key in two partitions', () => {
     expect(seen).toEqual(['a:new>', 'a:>again']);
   });
 
+  test.each([
+    ['value', 'a=second', ['a:second>']],
+    ['tombstone', 'a', []],
+  ])('shows no older value if it reads the removal of a %s before the deletion', async (_, second, changes) => {
+    const [home, other] = [new ModelLog().put('a=first'), new ModelLog('other')];
+    other.change({ timeMs: 5 });
+    const world = new World(home, other.put(second));
+    const seen = watch(await world.load());
+    home.change({ timeMs: 6, allowed: 0 });
+    home.put('a');
+    other.add(localCopyOf(tombstoneOf({ key: 'a' }, 0)));
+    await world.pass(100);
+    home.change({ allowed: all });
+    await world.pass(0);
+    expect(seen).toEqual(changes);
+  });
+
+  test('set appends no tombstone, which would delete the key in a copy of the log', async () => {
+    const [home, other] = [new ModelLog(), new ModelLog('other').put('a=1')];
+    home.change({ timeMs: 5 });
+    const table = await new World(home, other).load();
+    await table.set('a', '2');
+    expect([table.get('a'), other.end]).toEqual(['2', 1]);
+    await table.delete('a');
+    expect([table.get('a'), other.end]).toEqual([undefined, 2]);
+  });
+
   test('set takes effect after a tombstone from a leader whose clock is ahead', async () => {
     const [home, other] = [new ModelLog(), new ModelLog('other')];
     other.change({ timeMs: 1e9 });
