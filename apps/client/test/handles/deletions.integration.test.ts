@@ -147,3 +147,15 @@ test('a tombstone from transform reaches each partition with its key, once the l
   await expect.poll(() => consumer.logs[0]?.cursor, { timeout: 120_000 }).toBe(2);
   expect(await values()).toEqual(['new deleted deleted deleted', 'old deleted', '']);
 });
+
+test('tables follow and load the deletion of a key from several partitions', async () => {
+  const { log, other } = await withStrayKey('shown');
+  await using following = await client.table('shown');
+  await log.delete('ada');
+  await log.append('again', { key: 'ada' });
+  await expect.poll(() => following.get('ada'), { timeout: 60_000 }).toBe('again');
+  await other.append('stray', { key: 'ada' });
+  await using loaded = await client.table('shown');
+  await loaded.delete('ada');
+  expect(loaded.get('ada')).toBeUndefined();
+});
