@@ -191,6 +191,7 @@ describe('a lookup', () => {
     await (await client.partitioned('mixed', 2)).partitionOf('d').append(bytes('1'), { key: 'a' });
     expect(await text(await get('/values/mixed?key=a'))).toBe('1');
     await using table = await client.table('mixed');
+    await table.delete('a');
     await table.set('a', bytes('2'));
     expect(await text(await get('/values/mixed?key=a'))).toBe('2');
     const { records } = await (await open('mixed'))('ready');
