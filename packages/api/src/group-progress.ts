@@ -52,13 +52,12 @@ export const keptJobsMax = 2000;
 /*
  * The bytes are little-endian: the front (f64), and for each lane its hash (u48), its distance from
  * the front (u48), its due time (u48), and eight times its attempts plus the flags (u24). The
- * distances of the slots' fronts (u48) may follow. Release 0.3.0 cannot decode that length, so it
- * discards such progress, and begins at the cursor.
+ * distances of the slots' fronts (u48) may follow.
  */
 const frontBytes = 8;
 const laneBytes = 21;
 const frontsBytes = 6 * slotCount;
-/** Release 0.3.0 also sets the flag 2, which is ignored. */
+/** Progress stored by release 0.3.0 may also have the flag 2, which is ignored. */
 const flags = { isPostponed: 1, isSingle: 4 } as const;
 
 /** Each kind has its own format, because a release that read it as another would skip records. */

@@ -10,7 +10,7 @@ const charactersMax = 512;
  * a name that begins with `-` for an option.
  */
 const namePattern = /^\w[\w.-]{0,248}(?:\/[\w-][\w.-]{0,248})*$/;
-/** One part of a name before the feature `kafka`. */
+/** One part of a name that {@link isClassicLogName} accepts. */
 const classicPartPattern = /^[A-Za-z0-9][\w.-]{0,127}$/;
 
 /**
@@ -22,12 +22,12 @@ export function isLogName(name: string): boolean {
   return namePattern.test(name);
 }
 
-/** Whether nodes and clients from before the feature `kafka` accept this name of a log, too. */
+/** Whether version 1 of a backup's list can store this name of a log. */
 export function isClassicLogName(name: string): boolean {
   return isLogName(name) && name.split('/').every((part) => classicPartPattern.test(part));
 }
 
-/** Whether nodes and clients from before the feature `hyphenParts` refuse this name of a log. */
+/** Whether this name of a log needs version 3 of a backup's list. */
 export function hasHyphenPart(name: string): boolean {
   return name.includes('/-');
 }

@@ -114,7 +114,7 @@ export class ApiChannel {
    *
    * @param address `host:port`
    * @param lane internal, as `CallSettings.lane`
-   * @returns whether it is open. Earlier releases, proxies and crowded servers refuse it
+   * @returns whether it is open. Proxies and crowded servers refuse it
    */
   async connectFrames(address: string, lane?: string): Promise<boolean> {
     // A call must not wait for a second attempt to reach a server that is down.

@@ -338,7 +338,7 @@ describe('a call uses gRPC instead', () => {
     expect(calls.at(-1)).toMatchObject({ isFramed: true });
   });
 
-  it("if the server's TLS knows only HTTP/2, as in earlier releases", async () => {
+  it("if the server's TLS knows only HTTP/2", async () => {
     const { calls, observers } = watcher();
     const { target, ca } = await serveSecured(new TestAuthorizer(['alice produce orders']), echo, { observers });
     const identity = await ca.issue('alice');

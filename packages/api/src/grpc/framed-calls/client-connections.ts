@@ -16,8 +16,8 @@ interface Attempt {
 
 /**
  * The framed connections of a channel, one for each server and lane. Each ends with the gRPC
- * connection to its server. So does the memory of a failed attempt: the server may be an earlier
- * release, a proxy or crowded, and only a new connection is worth another try.
+ * connection to its server. So does the memory of a failed attempt: the server may be a proxy or
+ * crowded, and only a new connection is worth another try.
  */
 export class ClientConnections {
   readonly #init: Omit<ClientConnectionInit, 'onSilent'>;

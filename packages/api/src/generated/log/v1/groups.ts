@@ -544,7 +544,7 @@ export interface AssignedReplay {
   sourceId: string;
   /** Id of the dead-letter log. */
   lettersId: string;
-  /** Its name. Absent from a server of an earlier release. */
+  /** Its name. */
   lettersLog?: string | undefined;
 }
 
@@ -626,10 +626,7 @@ export interface RepeatedLetters {
   records: GivenUpRecord[];
   /** There are too many letters for one response. */
   isPartial: boolean;
-  /**
-   * With `is_partial`: the offset in the dead-letter log at which the next call continues. Absent
-   * from servers of earlier releases.
-   */
+  /** With `is_partial`: the offset in the dead-letter log at which the next call continues. */
   nextLetterOffset?: bigint | undefined;
 }
 
@@ -703,7 +700,7 @@ export interface ListGroupsRequest {
   after: string;
   /** Maximum number of groups in the response, up to 1,000. 0: 100. */
   limit: number;
-  /** Asks for `has_hidden`. Servers of earlier releases ignore it. */
+  /** Asks for `has_hidden`. */
   reportsHidden?: boolean | undefined;
 }
 
@@ -738,14 +735,11 @@ export interface DescribeGroupRequest {
   after: string;
   /** Maximum number of logs in the response, up to 1,000. 0: 100. */
   limit: number;
-  /**
-   * Omits the end and the lag of each log, for which the server must read it. Servers of earlier
-   * releases ignore this field.
-   */
+  /** Omits the end and the lag of each log, for which the server must read it. */
   omitsLag?:
     | boolean
     | undefined;
-  /** Adds `progress` to each log. Servers of earlier releases ignore this field. */
+  /** Adds `progress` to each log. */
   includesProgress?: boolean | undefined;
 }
 
@@ -816,7 +810,7 @@ export interface GroupLog {
     | undefined;
   /** Number of records that retention removed before the group has processed them. */
   skipped: bigint;
-  /** As in AssignedLog. Absent from servers of earlier releases. */
+  /** As in AssignedLog. */
   resetEpoch?:
     | number
     | undefined;
@@ -836,7 +830,7 @@ export interface GroupLog {
   unreadAncestor?:
     | string
     | undefined;
-  /** As in GroupMember, of the last member that got the log. Absent from earlier releases. */
+  /** As in GroupMember, of the last member that got the log. */
   takesReplays?:
     | boolean
     | undefined;
@@ -878,7 +872,7 @@ export interface GroupLog {
     | undefined;
   /**
    * `lag` without the finished records after the cursor. It is an estimate while members that share
-   * the log have not read to its end. Absent without `lag`, and from servers of earlier releases.
+   * the log have not read to its end. Absent without `lag`.
    */
   unfinished?:
     | bigint
@@ -939,7 +933,7 @@ export interface ResetGroupRequest {
   only?: LogIds | undefined;
 }
 
-/** Limits a call to some logs. Servers of earlier releases ignore it. */
+/** Limits a call to some logs. */
 export interface LogIds {
   ids: string[];
 }
@@ -957,7 +951,7 @@ export interface ResetCursor {
   newCursor: bigint;
   /**
    * Number of finished records that the group gets again. All records before `old_cursor` count as
-   * finished. Absent if there are none, and from servers of earlier releases.
+   * finished. Absent if there are none.
    */
   repeated?: bigint | undefined;
 }
@@ -9475,7 +9469,7 @@ export const GroupsDefinition = {
     /**
      * Makes a waiting job due. The decision is stored until the job's owner has applied it. Needs
      * `admin`. Returns INVALID_REQUEST if the job does not wait, and FAILED_PRECONDITION for Kafka's
-     * groups, and if a node or the owner runs an earlier release.
+     * groups.
      */
     retryJob: {
       name: "RetryJob",

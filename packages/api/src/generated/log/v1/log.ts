@@ -70,15 +70,12 @@ export interface GetServersRequest {
     | undefined;
   /**
    * Answer only when there is a leader of this term or a later one, but after a second at the
-   * latest. So a client learns of the next leader at once. Servers of earlier releases ignore this.
+   * latest. So a client learns of the next leader at once.
    */
   minLeaderTerm?:
     | bigint
     | undefined;
-  /**
-   * Asks for `Server.is_in_sync`, which may delay the answer by 300 ms. Servers of earlier releases
-   * ignore this.
-   */
+  /** Asks for `Server.is_in_sync`, which may delay the answer by 300 ms. */
   withSync?: boolean | undefined;
 }
 
@@ -89,7 +86,7 @@ export interface GetServersResponse {
    * higher term is newer.
    */
   term: bigint;
-  /** Maximum size of a record batch, in bytes. Absent: 1 MiB, the limit of the first release. */
+  /** Maximum size of a record batch, in bytes. Absent: 1 MiB. */
   batchBytesMax?:
     | number
     | undefined;
@@ -97,14 +94,11 @@ export interface GetServersResponse {
   acceptsLz4?:
     | boolean
     | undefined;
-  /** Random and unique. A restored cluster has a new id. Absent from servers of earlier releases. */
+  /** Random and unique. A restored cluster has a new id. */
   clusterId?:
     | string
     | undefined;
-  /**
-   * The answering server's clock, in milliseconds since 1970-01-01T00:00:00Z. Absent from servers
-   * of earlier releases.
-   */
+  /** The answering server's clock, in milliseconds since 1970-01-01T00:00:00Z. */
   timeMs?: bigint | undefined;
 }
 
@@ -115,7 +109,7 @@ export interface Server {
   rpcAddr: string;
   /** True for at most one server. During an election it is false for all. */
   isLeader: boolean;
-  /** The node's setting `zone`. Absent if it has none, and from servers of earlier releases. */
+  /** The node's setting `zone`. Absent if it has none. */
   zone?:
     | string
     | undefined;
@@ -145,23 +139,21 @@ export interface AppendRequest {
   group?:
     | string
     | undefined;
-  /** As in ReadRequest. Servers of earlier releases ignore this field. */
+  /** As in ReadRequest. */
   logId?:
     | string
     | undefined;
   /**
    * The batch is from a Kafka producer, which has not called OpenProducer. Its id is from 2^51 to
    * below 2^52, and its sequences have 31 bits. The log registers the id with its first batch, and
-   * a higher epoch with the batch that has sequence 0. Servers of earlier releases ignore this
-   * field.
+   * a higher epoch with the batch that has sequence 0.
    */
   registersProducer?:
     | boolean
     | undefined;
   /**
    * Refuse this batch with NO_LEADER if the previous batch of this stream for the same log has
-   * failed. This keeps batches without a producer in order when they are sent again. Servers of
-   * earlier releases ignore this field.
+   * failed. This keeps batches without a producer in order when they are sent again.
    */
   needsPrevious?:
     | boolean
@@ -175,7 +167,7 @@ export interface AppendRequest {
     | undefined;
   /**
    * With `registers_producer`: the batch belongs to its producer's open transaction. Returns
-   * PRODUCER_FENCED unless the coordinator has added this log to it. Needs protocol number 17.
+   * PRODUCER_FENCED unless the coordinator has added this log to it.
    */
   isTransactional?: boolean | undefined;
 }
@@ -429,7 +421,7 @@ export interface OpenProducerRequest {
   /**
    * The log may forget the producer after an hour without a batch. Its batches then get
    * UNKNOWN_PRODUCER. Set this unless another process will open the same name. Ignored with
-   * `group`, and below protocol number 16.
+   * `group`.
    */
   isTemporary?: boolean | undefined;
 }

@@ -757,7 +757,7 @@ export interface LogInBackup {
   lastAppendTimeMs: bigint;
   /** Whether nothing can be appended to the log. */
   isClosed: boolean;
-  /** Its dead-letter logs, at most 10. Ignored below protocol number 18. */
+  /** Its dead-letter logs, at most 10. */
   deadLetters: LogInBackup[];
 }
 

@@ -24,7 +24,7 @@ export interface LocateLogsRequest {
   forAppend: boolean;
   /**
    * Instead of `logs`: all partitions of the log with this name, or that log itself if it has none.
-   * Any permission for one of them is enough. Servers of earlier releases ignore this.
+   * Any permission for one of them is enough.
    */
   wholeLog?: string | undefined;
 }
@@ -69,7 +69,7 @@ export interface AppendManyRequest {
     /** Several requests. Send this only after the server has sent a bundle on this stream. */
     { $case: "bundle"; value: AppendManyRequests }
     | undefined;
-  /** Asks the server to send all further responses in bundles. Earlier releases ignore it. */
+  /** Asks the server to send all further responses in bundles. */
   acceptsBundles?: boolean | undefined;
 }
 
@@ -109,7 +109,7 @@ export interface ReadManyRequest {
     /** Several requests. Send this only after the server has sent a bundle on this stream. */
     { $case: "bundle"; value: ReadManyRequests }
     | undefined;
-  /** Asks the server to send all further responses in bundles. Earlier releases ignore it. */
+  /** Asks the server to send all further responses in bundles. */
   acceptsBundles?: boolean | undefined;
 }
 

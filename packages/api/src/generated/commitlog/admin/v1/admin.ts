@@ -392,7 +392,7 @@ export interface TrimLogRequest {
   logId?:
     | string
     | undefined;
-  /** Begin at `before_offset` also if it is inside a batch. Ignored below protocol number 15. */
+  /** Begin at `before_offset` also if it is inside a batch. */
   isExact?: boolean | undefined;
 }
 

@@ -27,10 +27,7 @@ export interface VerifyLogsResponse {
     | undefined;
   /** The catalog has no leader, so the newest logs may be missing. */
   isCatalogUnconfirmed: boolean;
-  /**
-   * Size of the archived objects that were read. Present with `reads_archive`, unless the server
-   * runs an earlier release, which ignores that field.
-   */
+  /** Size of the archived objects that were read. Present with `reads_archive`. */
   archiveBytes?: bigint | undefined;
 }
 

@@ -142,7 +142,7 @@ export interface CheckArchiveResponse {
   problem: string;
   /** The log's objects that the bucket lacks: at most 100. */
   missing: string[];
-  /** The archived offsets. Absent from nodes of earlier releases, which ignore `read_offset`. */
+  /** The archived offsets. */
   archived?:
     | OffsetRange
     | undefined;

@@ -21,7 +21,7 @@ export interface IdentifyResponse {
   mayCreateCluster?:
     | boolean
     | undefined;
-  /** The node's clock, in ms since 1970. Absent from earlier releases, and without a cluster. */
+  /** The node's clock, in ms since 1970. Absent without a cluster. */
   timeMs?: number | undefined;
 }
 
@@ -678,8 +678,7 @@ export const MembershipServiceDefinition = {
     /**
      * Returns the node's handshake. A node that joins calls it with an empty cluster id. The leader
      * calls it for a node that gossip has announced, before that node becomes a learner. A node that
-     * belongs to no cluster yet answers with an empty cluster id. Nodes of the first release answer
-     * only after they have joined.
+     * belongs to no cluster yet answers with an empty cluster id.
      */
     identify: {
       name: "Identify",

@@ -13,10 +13,7 @@ export interface AppendRequest {
   batch: Uint8Array;
   /** How often the request was passed on. */
   timesForwarded: number;
-  /**
-   * The id of the log. If another log has the name, the request fails with LOG_NOT_FOUND. Earlier
-   * releases neither send nor check it.
-   */
+  /** The id of the log. If another log has the name, the request fails with LOG_NOT_FOUND. */
   logId?: string | undefined;
 }
 
@@ -1508,7 +1505,7 @@ export const RequestServiceDefinition = {
       responseStream: false,
       options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
     },
-    /** Finds a record by its own time. Needs protocol number 15. */
+    /** Finds a record by its own time. */
     findTime: {
       name: "FindTime",
       requestType: FindTimeRequest as typeof FindTimeRequest,
@@ -1529,7 +1526,7 @@ export const RequestServiceDefinition = {
       responseStream: false,
       options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
     },
-    /** Seals a deleted log in its Raft group. Needs protocol number 12. */
+    /** Seals a deleted log in its Raft group. */
     seal: {
       name: "Seal",
       requestType: SealRequest as typeof SealRequest,
@@ -1538,7 +1535,7 @@ export const RequestServiceDefinition = {
       responseStream: false,
       options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
     },
-    /** Appends markers of transactions. The responses come in any order. Needs protocol number 17. */
+    /** Appends markers of transactions. The responses come in any order. */
     mark: {
       name: "Mark",
       requestType: MarkRequest as typeof MarkRequest,
