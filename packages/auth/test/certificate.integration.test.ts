@@ -67,7 +67,7 @@ it.each([
   expect(readHolder(certificateWith(attributes)).commonNames).toEqual(['bob']);
 });
 
-it('reads a NumericString as hexadecimal DER, as earlier releases do', () => {
+it('reads a NumericString as hexadecimal DER', () => {
   expect(readHolder(certificateOf(derOf(0x12, Buffer.from('123')))).commonNames).toEqual(['1203313233']);
 });
 

@@ -292,7 +292,7 @@ async function openActive(
 async function removeLeftovers({ directory }: SegmentHome, set: SegmentSet, found: readonly string[]): Promise<void> {
   const live = new Set<string>([names.manifest, names.synced, names.hardState]);
   for (const segment of set.all) for (const name of segment.files) live.add(name);
-  // Earlier releases write the index file before a segment is sealed, which may have failed.
+  // The active segment may have an index file, stored by an earlier release whose roll then failed.
   live.delete(set.active.indexFile);
   for (const { index, term } of set.checkpoints) live.add(names.checkpoint(index, term));
   for (const name of found) {

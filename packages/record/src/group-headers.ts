@@ -81,7 +81,6 @@ export function sourceHeaderOf(
 ): RecordHeader {
   const names = writer === undefined ? '' : ` ${writer.group} ${writer.log}`;
   const shared = step === undefined ? '' : ` ${step.firstOffset} ${step.partitions} ${step.checksum}`;
-  // Earlier releases ignore further fields.
   const ends = step?.otherEnds?.map((end) => ` ${end.count} ${end.nextOffset}`).join('') ?? '';
   const grown = step?.count === undefined ? '' : ` ${step.count}${ends}`;
   return { key: sourceHeader, value: Buffer.from(`${logId} ${nextOffset} ${epoch}${names}${shared}${grown}`) };
@@ -114,8 +113,8 @@ export interface ResultSource {
   readonly nextOffset: number;
   readonly epoch: number;
   /**
-   * Absent from results of earlier releases. In a log with another name, the record is only a copy
-   * of a result, such as a dead letter.
+   * Absent from results stored by earlier releases. In a log with another name, the record is only
+   * a copy of a result, such as a dead letter.
    */
   readonly writer?: { readonly group: string; readonly log: string };
   /** Only if the output is a partitioned log. */

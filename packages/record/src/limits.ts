@@ -1,7 +1,7 @@
 import { headerBytes } from './header.js';
 import { requireInteger } from './integers.js';
 
-/** 1 MiB. The largest batch that the first release can store. */
+/** 1 MiB. The largest batch of a cluster without a limit on records. */
 export const batchBytesMaxDefault = 1_048_576;
 
 /**
@@ -22,8 +22,8 @@ export const batchBytesMaxLargest: number = recordBytesMaxLargest + overheadByte
 /**
  * Returns the size of the largest batch that a cluster accepts.
  *
- * @param recordBytesMax the cluster's limit on a record's value, in bytes. Without one, the limit
- *   of the first release applies
+ * @param recordBytesMax the cluster's limit on a record's value, in bytes. Without one,
+ *   {@link batchBytesMaxDefault} applies
  */
 export function batchBytesMaxFor(recordBytesMax: number | undefined): number {
   return recordBytesMax === undefined ? batchBytesMaxDefault : recordBytesMax + overheadBytes;

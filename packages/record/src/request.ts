@@ -6,9 +6,8 @@ import type { RecordInput } from './record.js';
 
 /*
  * A batch with a request has state of its log besides the records, such as the sequence of an HTTP
- * client. The request is the first header of the first record, so that releases without requests
- * can read the records. The batch has the producer id 0, which has no epochs, and the epoch 1. So
- * servers look for requests in marked batches only.
+ * client. The request is the first header of the first record. The batch has the producer id 0,
+ * which has no epochs, and the epoch 1. So servers look for requests in marked batches only.
  */
 
 export const requestHeader = 'commitlog-request';

@@ -13,7 +13,10 @@ export const journalName = 'JOURNAL';
 export const blockBytes = 4096;
 /** The file begins with this many slots for the mark. */
 export const markBlocks = 2;
-/** Release 0.4.0 counts from 1, so a single round shows whether its file must have a mark. */
+/**
+ * Rounds stored by release 0.4.0 count from 1, so a single round shows whether its file must have a
+ * mark.
+ */
 export const firstSequence: number = 2 ** 48;
 /**
  * The length of a journal whose segments are all synced. Cutting a file needs no disk space, and
@@ -23,7 +26,7 @@ export const emptiedBytes = 23;
 
 const roundMagic = 0x314e524a; // "JRN1"
 const markMagic = 0x314d524a; // "JRM1"
-/** Release 0.4.0 leaves this many zeros if it is killed before its first round. */
+/** A journal stored by release 0.4.0 has this many zeros after a kill before its first round. */
 const unusedOldBytes = 2 ** 25;
 const headerBytes = 32;
 const contentBytes = blockBytes - headerBytes;

@@ -312,7 +312,7 @@ export class CarriedLogs implements CarriedState {
       found.add(id);
       at = this.of(id).resume(bytes, idEnd);
     }
-    // Earlier releases wrote no ending.
+    // A state stored by an earlier release has no ending.
     const ending: Partial<Ending> = at < bytes.length ? JSON.parse(bytes.toString('utf8', at + 1)) : {};
     const stages = new Map(ending.stages);
     this.#lastDropped = ending.lastDropped ?? 0;

@@ -30,8 +30,8 @@ const column = { baseIndex: 0, batches: 4, firstEntry: 8, bytes: 11 } as const;
  * A node has hundreds of thousands, so they are rows in one array of numbers, which takes a quarter
  * of the memory of objects. A `CarriedPart` is a copy of a row, and does not follow later changes.
  *
- * All members must derive the same parts, also those of earlier releases: the leader trims the
- * entries before the first one that its own parts need.
+ * All members must derive the same parts, also during an upgrade: the leader trims the entries
+ * before the first one that its own parts need.
  */
 export class PartList {
   readonly #with: PartListComponents;

@@ -171,7 +171,7 @@ export class CarrierCleaner implements Reliever {
     const { base, bytes } = this.#oldest.held[0]!;
     const recent = log.segments.at(-lagSegments)?.base.index ?? 0;
     return {
-      // Earlier releases wrote larger segments.
+      // Segments stored by earlier releases are larger.
       segmentBytes: Math.max(segmentBytes, bytes),
       neededBytes: carried.neededBytes,
       unusedBytes,

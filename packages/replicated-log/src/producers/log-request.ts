@@ -29,7 +29,7 @@ export interface RequestProducer {
   readonly id: string;
   /**
    * The owner of the producer, at most 512 bytes. Another owner has another producer with the
-   * same id. Releases before this field existed leave it out.
+   * same id. Absent from requests stored by earlier releases.
    */
   readonly owner?: string;
   /** 0 to 2^53 − 1. A higher epoch fences the lower ones. */

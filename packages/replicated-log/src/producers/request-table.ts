@@ -116,7 +116,7 @@ export class RequestTable {
   }
 
   /**
-   * Earlier releases recorded producers without owners, and each owner continues from that record.
+   * Producers stored by earlier releases have no owners, and each owner continues from that record.
    * One that begins again, far below it, is another producer.
    */
   #withoutOwner({ id, epoch, sequence }: RequestProducer): Producer | undefined {

@@ -45,7 +45,7 @@ export class DueLogs {
     if (part === undefined || part.base.appendTime >= time) return false;
     // A copy is newer than its records.
     if (part.isCopied) return true;
-    // Earlier releases have given a part the time of the batch before it, and the first part 0.
+    // A part stored by an earlier release has the time of the batch before it, or 0 if it is first.
     if (this.#first.appendTime >= time) return false;
     const segment = this.#with.groupLog.segments.findLast(({ base }) => base.index < part.firstEntry);
     return (segment?.base.appendTime ?? 0) < time;

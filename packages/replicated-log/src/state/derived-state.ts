@@ -39,7 +39,7 @@ export interface DerivedState {
   readonly copies?: Copies | undefined;
   /** Once records were archived, also if none is left. It belongs to this `start`, too. */
   readonly archive?: Archive | undefined;
-  /** Only in a large log. Earlier releases ignore it. */
+  /** Only in a large log. */
   readonly times?: SavedTimes | undefined;
   /** Only in a log that has recently had a transaction, or still has aborted records. */
   readonly transactions?: SavedTransactions | undefined;

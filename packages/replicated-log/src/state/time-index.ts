@@ -15,7 +15,7 @@ const unknown = Number.POSITIVE_INFINITY;
 
 /**
  * Notes the highest time of the applied records, range by range, so that a search by time need not
- * read the whole log. It lacks the records that an earlier release has applied.
+ * read the whole log. It lacks the records before a state stored by an earlier release.
  */
 export class TimeIndex {
   #ranges: TimeRanges = new TimeRanges(limits);

@@ -41,7 +41,7 @@ export function cleaningReserveBytes(
   const allBytes = (Math.ceil(neededBytes / unitBytes) + 1) * unitBytes;
   // Parts reach beyond their segment, and may need padding.
   const stepBytes = (bytes: number): number => Math.min(allBytes, bytes + 2 * totals.rangeBytes);
-  // A large batch or an earlier release may have made a larger segment.
+  // A segment may be larger if it has a large batch, or was stored by an earlier release.
   const largestBytes = segments.reduce((largest, { bytes }) => Math.max(largest, bytes), 0);
   return Math.max(copyingMax * stepBytes(segmentBytes), stepBytes(largestBytes));
 }

@@ -157,8 +157,9 @@ export class Snapshots {
 
   /**
    * A member without its state would store retries twice, and pass the loss on in its snapshots. It
-   * may start only if the file is missing or old: earlier releases leave that after a trim on a
-   * full disk, possibly on all members. And an operator removes the file to keep the last replica.
+   * may start only if the file is missing or old: a log stored by an earlier release has that after
+   * a trim on a full disk, possibly on all members. And an operator removes the file to keep the
+   * last replica.
    */
   async #requireForgettable(): Promise<void> {
     const { path } = this.#file;

@@ -14,7 +14,7 @@ export interface Claim {
   readonly pid: number;
   /** In clock ticks since boot, because process ids are reused. Empty without /proc. */
   readonly started: string;
-  /** From {@link idOf}. Missing from releases up to 0.4.0. */
+  /** From {@link idOf}. Missing from files stored by releases up to 0.4.0. */
   readonly directory: string | undefined;
   /** Of the directory, as the holder has named it. */
   readonly path: string | undefined;

@@ -111,7 +111,7 @@ class LockFile implements Lock {
       await handle.write(released, 0);
       await handle.truncate(released.length);
     } catch {
-      // Only older releases need the mark. Without it, they wait until this process has ended.
+      // Only releases up to 0.5.0 need the mark. Without it, they wait until this process ends.
     }
     if (hasFlock) unlock(handle);
     LockFile.#open.delete(handle);

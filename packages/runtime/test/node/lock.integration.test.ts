@@ -335,7 +335,7 @@ describe('a full disk', () => {
     return { dir, fill: () => expect(writeFile(join(dir, 'filler'), Buffer.alloc(2 ** 17))).rejects.toThrow('ENOSPC') };
   }
 
-  test('is locked after a kill and after a release, with a file for older releases', async (context) => {
+  test('is locked after a kill and after a release, with a file for release 0.5.0', async (context) => {
     const { dir, fill } = await smallDisk(context);
     const owner = await startOwner({ dir });
     expect(await owner.tell('take')).toBe('taken');
