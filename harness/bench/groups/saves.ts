@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ChannelCredentials } from '@commitlog/api/client';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
-import { LogScope } from '../../../apps/client/src/connection/log-scope.js';
+import { ClientScope } from '../../../apps/client/src/connection/client-scope.js';
 import { ConnectedWorld } from '../../../apps/client/src/group/connected-world.js';
 import { type LogWork, Member } from '../../../apps/client/src/group/membership/member.js';
 import { GroupSyncs } from '../../../apps/client/src/group/membership/syncs.js';
@@ -25,27 +25,27 @@ interface Work extends LogWork {
  * of an application is a client with connections of its own.
  */
 export class Saves {
-  readonly #scopes: readonly LogScope[];
+  readonly #scopes: readonly ClientScope[];
   /** The logs of each member. */
   readonly #works: Set<Work>[] = [];
   #syncs: readonly GroupSyncs[] = [];
   #saved = 0;
   #isFast = false;
 
-  private constructor(scopes: readonly LogScope[]) {
+  private constructor(scopes: readonly ClientScope[]) {
     this.#scopes = scopes;
   }
 
   /** Connects the processes. They have no members yet. */
   static async connect({ servers, processes }: SavesInit, credentials: ChannelCredentials): Promise<Saves> {
-    const init = { log: 'default', servers, deadlineMs: 60_000, pendingBytesMax: 2 ** 21 };
-    const scopes: LogScope[] = [];
+    const init = { servers, deadlineMs: 60_000, pendingBytesMax: 2 ** 21 };
+    const scopes: ClientScope[] = [];
     for (let at = 0; at < processes; at += 1) {
       const defer = (work: () => void): void => process.nextTick(work);
       const machine = { clock: nodeClock, backgroundClock: nodeClock, random: nodeRandom, host: `process-${at}` };
-      const scope = new LogScope(init, { ...machine, credentials, defer });
+      const scope = new ClientScope(init, { ...machine, credentials, defer });
       scopes.push(scope);
-      await scope.connect();
+      await scope.of('default').connect();
     }
     return new Saves(scopes);
   }

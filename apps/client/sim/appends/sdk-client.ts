@@ -1,6 +1,6 @@
 import { addressesOf } from '@commitlog/agent/sim/network/gossip.js';
 import { ChannelCredentials } from '@commitlog/api/client';
-import { LogScope } from '../../src/connection/log-scope.js';
+import { ClientScope } from '../../src/connection/client-scope.js';
 import { CommitlogError } from '../../src/errors.js';
 import { Client as CommitlogClient } from '../../src/handles/client.js';
 import { bytes } from '../../src/public/codec.js';
@@ -33,8 +33,8 @@ export class SdkClient implements Client {
     this.name = name;
     this.#isIndependent = isIndependent;
     const servers = components.fleet.nodes.map(({ node }) => addressesOf(node).address);
-    const scope = new LogScope(
-      { log: 'default', servers, deadlineMs, pendingBytesMax },
+    const scope = new ClientScope(
+      { servers, deadlineMs, pendingBytesMax },
       {
         clock,
         backgroundClock: clock,

@@ -2,7 +2,7 @@ import { ApiError } from '@commitlog/api/client';
 import { Backoff, sleep } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { aborted, closed, isPassing, toCommitlogError } from '../failures.js';
-import type { LogScope } from './log-scope.js';
+import type { ClientScope } from './client-scope.js';
 
 /** Fields of a request that make it conditional. */
 export interface Condition {
@@ -47,7 +47,7 @@ const burstAdvice = 'make fewer calls at a time on this client, or allow a longe
  * @throws CommitlogError `UNSUPPORTED` if the servers do not know the method
  */
 export async function askAnyServer<T, C extends object = Condition>(
-  scope: LogScope,
+  scope: ClientScope,
   call: (how: CallTimeout, condition: C) => Promise<T>,
   options: AnyServerOptions<C> = {},
 ): Promise<T> {

@@ -1,51 +1,19 @@
-import type { groupsV1, logsV1, Partitioning, ServiceClient } from '@commitlog/api/client';
-import type { RecordInput } from '@commitlog/record';
-import { KeyOrder } from '../append/key-order.js';
+import type { Partitioning } from '@commitlog/api/client';
 import { hasGrownFrom } from '../append/key-router.js';
-import { KeyRouters } from '../append/key-routers.js';
 import type { LogRouter } from '../append/log-router.js';
 import type { SenderSettings } from '../append/pending-appends.js';
-import type { SenderObserver } from '../append/pending-batch.js';
 import { type ProducerProgress, Sender } from '../append/sender.js';
 import { ProducerTransport, type ProducerTransportInit } from '../append/transport.js';
-import { WritePromises } from '../append/write-promises.js';
-import type { ByName } from '../by-name.js';
 import type { Cluster, ClusterAnswer, Directory } from '../cluster/directory.js';
-import type { CommitlogError } from '../errors.js';
 import { closed } from '../failures.js';
-import type { Compression } from '../public/settings.js';
-import type { ReadComponents, ReadObserver } from '../read/stream.js';
+import type { ReadComponents } from '../read/stream.js';
 import type { LogCalls } from '../shared/shared-calls.js';
-import { settledOrLate } from '../waiting/settled-or-late.js';
-import { Connections, type ConnectionsComponents, type ConnectionsInit } from './connections.js';
-import type { ConsumerObserver } from './consumer-observer.js';
-import { ScopeTable, type ShareServers } from './scope-table.js';
+import type { ClientScope, ClientScopeInit } from './client-scope.js';
+import type { ScopeTable, ShareServers } from './scope-table.js';
 
-export interface LogScopeInit extends ConnectionsInit {
+export interface LogScopeInit extends ClientScopeInit {
   /** The log's name. */
   readonly log: string;
-  readonly pendingBytesMax: number;
-  /** Default: `none`. */
-  readonly compression?: Compression;
-}
-
-/** Dependencies and observers of a scope. */
-export interface LogScopeComponents extends ConnectionsComponents {
-  /** Name of this process for operators, such as `worker-3:4711`. */
-  readonly host: string;
-  /** Makes a map that holds its values weakly. Default: one that keeps them. */
-  readonly weakMap?: <Value extends object>() => ByName<Value>;
-  readonly senderObserver?: (log: string) => SenderObserver;
-  readonly consumerObserver?: (group: string) => ConsumerObserver;
-  readonly readObserver?: ReadObserver;
-  /** Adds the caller's trace context to a record of a transaction. */
-  readonly withTrace?: (record: RecordInput) => RecordInput;
-  /** Reports the failure of a producer, unless the function that it returns is called. */
-  readonly reportUnlessSeen?: (error: CommitlogError) => () => void;
-  /** Called when the servers or the leader of the client's first log have changed. */
-  readonly onCluster?: (directory: Directory) => void;
-  /** Releases the resources that the client was given. */
-  readonly onClosed?: () => void;
 }
 
 /** A sender, and a function that closes its connection. */
@@ -67,9 +35,6 @@ export interface OpenProducer {
   drain(): Promise<void>;
 }
 
-/** How long `close` waits for a change to a log or group that has begun, in ms. */
-const keepOpenMsMax = 1000;
-
 const independent = { mode: 'independent', isNamed: false, settleMs: 0 } as const;
 
 /** What a scope has while it is in use: several kilobytes. */
@@ -79,12 +44,6 @@ interface Awake {
   readonly calls: LogCalls;
   readonly senders: Map<Sender, ProducerTransport>;
   readonly readings: Set<OpenReading>;
-  /** What must end before the connections are closed. */
-  readonly closings: (() => Promise<void>)[];
-  /** See {@link LogScope.keepOpenFor}. */
-  readonly unfinished: Set<Promise<unknown>>;
-  /** See {@link LogScope.finishBeforeClose}. */
-  readonly begun: Set<Promise<unknown>>;
   producers?: Set<OpenProducer>;
   appends?: Sender | undefined;
   strayAppends?: Sender;
@@ -103,74 +62,24 @@ interface Asleep extends ClusterAnswer {
 }
 
 /**
- * The senders and reads of one log. A client's first scope owns the connections, which all its
- * scopes use in the same way. Closing it closes the client.
- *
- * A shared scope sleeps while it is idle, and wakes at its next use.
+ * The senders and reads of one log. A shared scope sleeps while it is idle, and wakes at its next
+ * use.
  */
 export class LogScope {
-  /** Only in the first scope. */
-  #writes: WritePromises | undefined;
   readonly init: LogScopeInit;
-  readonly components: LogScopeComponents;
-  readonly connections: Connections;
-  /** The scope that owns the connections: this one, or the one that has opened it. */
-  readonly first: LogScope;
-  /** Shared by all scopes of a client. */
-  readonly keyOrder: KeyOrder;
-  readonly routers: KeyRouters;
+  readonly client: ClientScope;
   /** Shared by the handles of this scope, from their first append on. */
   router: LogRouter | undefined;
   readonly #table: ScopeTable<LogScope>;
   #state: Awake | Asleep;
   #isClosed = false;
-  #awaitsHandovers = false;
   #closing: Promise<void> | undefined;
 
-  constructor(init: LogScopeInit, components: LogScopeComponents, first?: LogScope) {
-    const { weakMap = () => new Map(), backgroundClock } = components;
-    this.init = init;
-    this.components = components;
-    this.first = first ?? this;
-    this.keyOrder = first?.keyOrder ?? new KeyOrder();
-    this.routers =
-      first?.routers ??
-      new KeyRouters(weakMap(), {
-        senderOf: (log, partitioning) => this.of(log).useAsPartition(partitioning).appends,
-        locate: (log) => this.#table.byName.get(log)?.locate(),
-        doubtProducers: (log) => this.#table.byName.get(log)?.doubtProducers(),
-      });
-    this.connections = first?.connections ?? new Connections(init, components);
-    this.#table = first === undefined ? new ScopeTable(weakMap(), backgroundClock) : first.#table;
+  constructor(log: string, client: ClientScope, table: ScopeTable<LogScope>) {
+    this.init = { ...client.init, log };
+    this.client = client;
+    this.#table = table;
     this.#state = this.#newState();
-    if (this.first === this) this.directory.onChange(() => components.onCluster?.(this.directory));
-  }
-
-  /**
-   * The scope of another log, over the same connections.
-   *
-   * @throws CommitlogError `CLOSED`
-   */
-  of(log: string): LogScope {
-    if (this.first !== this) return this.first.of(log);
-    if (this.isClosed) throw closed('the client');
-    const known = this.#table.byName.get(log);
-    if (known !== undefined && !known.isClosed) return known;
-    const scope = this.open(log);
-    this.#table.byName.set(log, scope);
-    return scope;
-  }
-
-  /**
-   * As {@link of}, but the scope is not shared, so the program cannot close it by its name. It
-   * stays awake until the caller closes it.
-   *
-   * @throws CommitlogError `CLOSED`
-   */
-  open(log: string): LogScope {
-    if (this.first !== this) return this.first.open(log);
-    if (this.isClosed) throw closed('the client');
-    return new LogScope({ ...this.init, log }, this.components, this);
   }
 
   get directory(): Directory {
@@ -189,21 +98,6 @@ export class LogScope {
     return term === 0 && partitioning === undefined && this.init.log !== 'default';
   }
 
-  /** The management of all logs. */
-  get logs(): ServiceClient<typeof logsV1.LogsDefinition> {
-    return this.connections.logs;
-  }
-
-  /** The consumer groups of the cluster. */
-  get groups(): ServiceClient<typeof groupsV1.GroupsDefinition> {
-    return this.connections.groups;
-  }
-
-  /** Runs `work` when the scope is closed, while its connections are still open. */
-  onClosing(work: () => Promise<void>): void {
-    this.#awake().closings.push(work);
-  }
-
   /** Makes `close` end this producer. @returns a function that undoes this */
   addProducer(producer: OpenProducer): () => void {
     const state = this.#awake();
@@ -212,24 +106,14 @@ export class LogScope {
     return () => void state.producers!.delete(producer);
   }
 
-  /** Lets work that has begun make further calls and appends during `close`, for one deadline. */
-  finishBeforeClose<T>(work: Promise<T>): Promise<T> {
-    return trackIn(this.#awake().begun, work);
-  }
-
-  /** Delays `close` for work that has begun and needs another call, by a second at most. */
-  keepOpenFor<T>(work: Promise<T>): Promise<T> {
-    return trackIn(this.#awake().unfinished, work);
-  }
-
   /**
    * Finds a server and the leader, and checks that the log can be used.
    *
    * @throws CommitlogError `UNAVAILABLE`, `LOG_NOT_FOUND`, `PERMISSION_DENIED`, `UNAUTHENTICATED`
    */
   async connect(): Promise<void> {
-    await this.connections.reach(this.directory);
-    await this.connections.requireUsable(this.init.log, this.directory);
+    await this.client.connections.reach(this.directory);
+    await this.client.connections.requireUsable(this.init.log, this.directory);
   }
 
   /** Notes that the log is a partition. Records that were divided in another way are refused. */
@@ -244,7 +128,7 @@ export class LogScope {
   /** Asks for the log's servers in the background, unless they are known. */
   locate(): void {
     // The senders of this turn ask for themselves, and only a limited number of them at a time.
-    this.components.defer(() => {
+    this.client.components.defer(() => {
       const hasSenders = this.#state.isAwake && this.#state.senders.size > 0;
       if (!this.#isClosed && !hasSenders && this.cluster.servers.length === 0) void this.directory.refresh();
     });
@@ -280,10 +164,10 @@ export class LogScope {
     }: Pick<SenderSettings, 'mode' | 'isNamed' | 'settleMs'> & Pick<ProducerTransportInit, 'owner' | 'allowsMovedKeys'>,
   ): OpenSender {
     if (this.#isClosed) throw closed('the log', { outcome: 'not-applied' });
-    const { clock, backgroundClock, random, defer, senderObserver } = this.components;
+    const { clock, backgroundClock, random, defer, senderObserver } = this.client.components;
     const { log, deadlineMs, pendingBytesMax, compression } = this.init;
     const producer = name ?? this.#drawName();
-    const { connections } = this;
+    const { connections } = this.client;
     const { directory, calls, senders } = this.#awake();
     const init = { log, name: producer, isTemporary: !how.isNamed, deadlineMs, owner, allowsMovedKeys, compression };
     const nextAttempt = () => connections.nextAttempt();
@@ -297,7 +181,7 @@ export class LogScope {
       nextAttempt,
     });
     const observer = senderObserver?.(log);
-    const onPartitioning = (found: Partitioning): void => this.routers.learn(log, found);
+    const onPartitioning = (found: Partitioning): void => this.client.routers.learn(log, found);
     const sender = new Sender(
       { log: this.init.log, deadlineMs, pendingBytesMax, ...how },
       { transport, clock, random, timeouts, defer, onPartitioning, ...(observer !== undefined && { observer }) },
@@ -321,9 +205,9 @@ export class LogScope {
   }
 
   get readComponents(): ReadComponents {
-    const { connections } = this;
+    const { connections } = this.client;
     const { directory, calls } = this.#awake();
-    const { clock, random, readObserver: observer } = this.components;
+    const { clock, random, readObserver: observer } = this.client.components;
     const isConnected = (): boolean => connections.cluster.connected.size > 0;
     const prefersLeader = (address: string): boolean => connections.prefersLeader(address);
     const { zone, readStarts: starts } = connections;
@@ -346,19 +230,27 @@ export class LogScope {
 
   /** Whether handles refuse new calls. Earlier appends may still look for their partitions. */
   get isClosedToHandles(): boolean {
-    return this.#isClosed || this.first.#awaitsHandovers;
-  }
-
-  /** Gives a program the outcome of a write that has just begun: see {@link WritePromises}. */
-  handOut<R>(write: Promise<R>): Promise<R> {
-    this.first.#writes ??= new WritePromises();
-    return this.first.#writes.handOut(write);
+    return this.#isClosed || this.client.isClosedToHandles;
   }
 
   /** Never throws. Waits until all appends are settled, which their deadlines limit. */
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
+  }
+
+  /** The senders whose appends may still go to partitions. */
+  get unlocatedSenders(): readonly Sender[] {
+    if (!this.#state.isAwake || !this.mayHavePartitions) return [];
+    return [...this.#state.senders.keys()].filter(({ findPartitions, pending }) => findPartitions && pending > 0);
+  }
+
+  /** Ends the reads and producers of its handles. Earlier appends continue. */
+  stopHandles(): void {
+    const state = this.#state;
+    if (!state.isAwake) return;
+    for (const reading of [...state.readings]) reading.end('disconnected');
+    for (const producer of state.producers ?? []) producer.stop();
   }
 
   /** See {@link ScopeTable}. @returns whether the scope was idle, and sleeps now */
@@ -368,7 +260,7 @@ export class LogScope {
     if (!state.isAwake || !isShared || this.#closing !== undefined || !isIdle(state)) return false;
     const { directory, senders, appends } = state;
     // The directory of `default` is that of the cluster, and stays.
-    if (directory === this.connections.cluster) return false;
+    if (directory === this.client.connections.cluster) return false;
     this.#state = {
       isAwake: false,
       term: directory.term,
@@ -388,7 +280,7 @@ export class LogScope {
     senders.clear();
     if (this.router?.isPlain) this.router = undefined;
     // The reads of a consumer may still use it. They only need `refresh`, which keeps working.
-    this.connections.closeDirectory(directory);
+    this.client.connections.closeDirectory(directory);
     return true;
   }
 
@@ -412,17 +304,14 @@ export class LogScope {
     const senders = new Map<Sender, ProducerTransport>();
     // With `auto-create`, a lookup for an append creates the log. So a caller must be waiting.
     const isForAppend = (): boolean => [...senders.keys()].some(({ hasCallers }) => hasCallers);
-    const directory = this.connections.openDirectory(this.init.log, isForAppend);
-    if (this.first !== this) this.#table.noteAwake(this);
+    const directory = this.client.connections.openDirectory(this.init.log, isForAppend);
+    this.#table.noteAwake(this);
     return {
       isAwake: true,
       directory,
-      calls: this.connections.calls.callsOf(directory),
+      calls: this.client.connections.calls.callsOf(directory),
       senders,
       readings: new Set(),
-      closings: [],
-      unfinished: new Set(),
-      begun: new Set(),
     };
   }
 
@@ -431,62 +320,21 @@ export class LogScope {
     else this.#isClosed = true;
     await this.router?.drain();
     this.#table.noteClosed(this);
-    if (this.first !== this) return;
-    this.#table.stop();
-    this.connections.close();
-    this.components.onClosed?.();
   }
 
-  async #closeAwake(state: Awake): Promise<void> {
-    const { directory, senders, readings, closings, unfinished, begun } = state;
-    // Handlers that are running may still append and read.
-    if (closings.length > 0) await Promise.all(closings.map((close) => close()));
-    const unlocated = this.first === this ? this.#scopes.flatMap((scope) => scope.#unlocatedSenders) : [];
-    if (unlocated.length > 0) await this.#awaitHandovers(unlocated);
-    if (begun.size > 0) await this.#waitFor(begun, this.init.deadlineMs);
-    const routing = this.first === this ? this.routers.close() : [];
-    if (routing.length > 0) await this.#waitFor(routing, this.init.deadlineMs);
+  async #closeAwake({ directory, senders, readings, producers = new Set() }: Awake): Promise<void> {
     this.#isClosed = true;
     for (const sender of senders.keys()) sender.close('the log');
-    for (const producer of state.producers ?? []) producer.stop();
-    const others = this.first === this ? this.#table.all : [];
-    await Promise.all(others.map((other) => other.close()));
+    for (const producer of producers) producer.stop();
     for (const reading of [...readings]) reading.end('disconnected');
     for (const [sender, transport] of senders) {
       if (sender.pending > 0) await sender.idle();
       sender.abandon(closed('the log'));
       transport.close();
     }
-    if (state.producers !== undefined) await Promise.all([...state.producers].map((producer) => producer.drain()));
-    if (unfinished.size > 0) await this.#waitFor(unfinished, keepOpenMsMax);
+    await Promise.all([...producers].map((producer) => producer.drain()));
     // Only now: pending appends may need a new leader.
-    this.connections.closeDirectory(directory);
-  }
-
-  get #scopes(): readonly LogScope[] {
-    return [this.first, ...this.#table.all];
-  }
-
-  /** The senders whose appends may still go to partitions. */
-  get #unlocatedSenders(): readonly Sender[] {
-    if (!this.#state.isAwake || !this.mayHavePartitions) return [];
-    return [...this.#state.senders.keys()].filter(({ findPartitions, pending }) => findPartitions && pending > 0);
-  }
-
-  /** Closes the client for the program's handles. It stays open for the scopes of partitions. */
-  async #awaitHandovers(unlocated: readonly Sender[]): Promise<void> {
-    this.#awaitsHandovers = true;
-    for (const scope of this.#scopes) {
-      const state = scope.#state;
-      if (!state.isAwake) continue;
-      if (scope !== this) for (const reading of [...state.readings]) reading.end('disconnected');
-      for (const producer of state.producers ?? []) producer.stop();
-    }
-    await Promise.all(unlocated.map((sender) => sender.idle()));
-  }
-
-  #waitFor(work: Iterable<Promise<unknown>>, timeoutMs: number): Promise<void> {
-    return settledOrLate(Promise.allSettled(work), timeoutMs, this.components.clock);
+    this.client.connections.closeDirectory(directory);
   }
 
   /**
@@ -494,17 +342,11 @@ export class LogScope {
    * earlier.
    */
   #drawName(): string {
-    return Buffer.from(this.components.random.bytes(16)).toString('hex');
+    return Buffer.from(this.client.components.random.bytes(16)).toString('hex');
   }
 }
 
-function isIdle({ senders, readings, closings, unfinished, begun }: Awake): boolean {
-  if (readings.size + closings.length + unfinished.size + begun.size > 0) return false;
+function isIdle({ senders, readings }: Awake): boolean {
+  if (readings.size > 0) return false;
   return [...senders].every(([sender, transport]) => sender.isReplaceable && transport.isIdle);
-}
-
-/** Keeps the work in the set until it has settled. */
-function trackIn<T>(running: Set<Promise<unknown>>, work: Promise<T>): Promise<T> {
-  running.add(work);
-  return work.finally(() => running.delete(work));
 }

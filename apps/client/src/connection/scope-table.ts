@@ -20,8 +20,8 @@ const awakeMin = 8;
 const keptMax = { ms: 3_600_000, scopes: 100_000 };
 
 /**
- * The scopes of a client besides its first one. A client may use any number of logs in its life, so
- * idle scopes go to sleep, and are later left to the garbage collector. A scope keeps its name
+ * The scopes of a client's logs. A client may use any number of logs in its life, so idle
+ * scopes go to sleep, and are later left to the garbage collector. A scope keeps its name
  * while the program has a handle of it, so all handles of a name keep one order.
  */
 export class ScopeTable<Scope extends Sleeper> {

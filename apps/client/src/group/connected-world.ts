@@ -1,7 +1,7 @@
 import { ApiError, type groupsV1 } from '@commitlog/api/client';
 import type { RecordInput, RecordView } from '@commitlog/record';
 import { type Clock, isJson, type Random } from '@commitlog/runtime';
-import type { LogScope } from '../connection/log-scope.js';
+import type { ClientScope } from '../connection/client-scope.js';
 import { CommitlogError } from '../errors.js';
 import { isPassing, toCommitlogError } from '../failures.js';
 import { findLog } from '../logs/log-lookup.js';
@@ -19,10 +19,10 @@ export class ConnectedWorld implements GroupWorld {
   readonly clock: Clock;
   readonly random: Random;
   readonly host: string;
-  readonly #scope: LogScope;
+  readonly #scope: ClientScope;
   #syncStream: SyncStream | undefined;
 
-  constructor(scope: LogScope) {
+  constructor(scope: ClientScope) {
     const { clock, random, host } = scope.components;
     this.clock = clock;
     this.random = random;

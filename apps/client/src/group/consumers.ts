@@ -1,4 +1,4 @@
-import type { LogScope } from '../connection/log-scope.js';
+import type { ClientScope } from '../connection/client-scope.js';
 import { closed } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import type { Consumer, WorkerSettings } from '../public/consumer.js';
@@ -10,25 +10,25 @@ import { GroupSyncs } from './membership/syncs.js';
 import { ReadTurns } from './reading/read-turns.js';
 import { checkedSettings } from './settings.js';
 
-const clients = new WeakMap<LogScope, Consumers>();
+const clients = new WeakMap<ClientScope, Consumers>();
 
-/** The consumers of the client to which a scope belongs. */
-export function consumersOf({ first }: LogScope): Consumers {
-  const known = clients.get(first);
+/** The one that all handles of a client share. */
+export function consumersOf(scope: ClientScope): Consumers {
+  const known = clients.get(scope);
   if (known !== undefined) return known;
-  const consumers = new Consumers(first);
-  clients.set(first, consumers);
-  first.onClosing(() => consumers.close());
+  const consumers = new Consumers(scope);
+  clients.set(scope, consumers);
+  scope.onClosing(() => consumers.close());
   return consumers;
 }
 
 /** The consumers of a client. They share one call per second to the cluster. */
 class Consumers {
-  readonly #scope: LogScope;
+  readonly #scope: ClientScope;
   readonly #shared: GroupComponents;
   readonly #consumers = new Set<{ close(): Promise<void>; abandon(): void }>();
 
-  constructor(scope: LogScope) {
+  constructor(scope: ClientScope) {
     const world = new ConnectedWorld(scope);
     this.#scope = scope;
     const turns = new ReadTurns(world.clock);

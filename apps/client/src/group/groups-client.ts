@@ -10,7 +10,7 @@ import {
 import { sleep } from '@commitlog/runtime';
 import { shellArgument } from '@commitlog/runtime/internal';
 import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition } from '../connection/any-server.js';
-import type { LogScope } from '../connection/log-scope.js';
+import type { ClientScope } from '../connection/client-scope.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
 import { expandLetters } from '../logs/partition-letters.js';
@@ -45,9 +45,9 @@ const askAgainMs = 100;
 
 /** Manages consumer groups through any server of the cluster. */
 export class GroupsClient implements Groups {
-  readonly #scope: LogScope;
+  readonly #scope: ClientScope;
 
-  constructor(scope: LogScope) {
+  constructor(scope: ClientScope) {
     this.#scope = scope;
   }
 

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import type { groupsV1 } from '@commitlog/api/client';
 import { askAnyServer } from '../connection/any-server.js';
-import type { LogScope } from '../connection/log-scope.js';
+import type { ClientScope } from '../connection/client-scope.js';
 import { invalid } from '../failures.js';
 import { requireOptions } from '../public/known-options.js';
 import type {
@@ -16,9 +16,9 @@ const pageMax = 1000;
 
 /** Lists and aborts transactions through any server of the cluster. */
 export class TransactionsClient implements Transactions {
-  readonly #scope: LogScope;
+  readonly #scope: ClientScope;
 
-  constructor(scope: LogScope) {
+  constructor(scope: ClientScope) {
     this.#scope = scope;
   }
 

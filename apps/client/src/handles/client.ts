@@ -2,7 +2,7 @@ import type { logV1 } from '@commitlog/api/client';
 import { isLogName, logNameProblem } from '@commitlog/api/client';
 import type { Cluster } from '../cluster/directory.js';
 import { askAnyServer } from '../connection/any-server.js';
-import type { LogScope } from '../connection/log-scope.js';
+import type { ClientScope } from '../connection/client-scope.js';
 import { closed, invalidCall } from '../failures.js';
 import { consumersOf } from '../group/consumers.js';
 import { GroupsClient } from '../group/groups-client.js';
@@ -34,16 +34,17 @@ const tableBytesMaxDefault = 256 * 1024 * 1024;
 
 /** What `connect` returns. It opens logs, consumers and tables, and manages the cluster. */
 export class Client<T> implements Commitlog<T> {
-  readonly #scope: LogScope;
+  readonly #scope: ClientScope;
   readonly #codec: Codec<T>;
 
-  constructor(scope: LogScope, codec: Codec<T>) {
+  constructor(scope: ClientScope, codec: Codec<T>) {
     this.#scope = scope;
     this.#codec = codec;
   }
 
   get cluster(): Cluster {
-    return this.#scope.cluster;
+    const { term, servers } = this.#scope.connections.cluster;
+    return { term, servers };
   }
 
   async clusterId(): Promise<string | undefined> {

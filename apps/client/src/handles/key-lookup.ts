@@ -3,7 +3,7 @@ import { inspect } from 'node:util';
 import { appendTimeOf, isTombstone, records, termOf } from '@commitlog/record';
 import { bufferOf, untilAborted } from '@commitlog/runtime';
 import { askAnyServer } from '../connection/any-server.js';
-import type { LogScope } from '../connection/log-scope.js';
+import type { ClientScope } from '../connection/client-scope.js';
 import { aborted, invalidCall } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import type { FoundRecord, LookupOptions } from '../public/commitlog.js';
@@ -14,7 +14,7 @@ const deadlineAdvice =
 
 /** See `Commitlog.lookup`. The server selects the partitions. */
 export async function lookUpKey<T>(
-  scope: LogScope,
+  scope: ClientScope,
   name: string,
   key: Uint8Array | string,
   { codec, maxBytes, signal }: LookupOptions<T> & { readonly codec: Codec<T> },

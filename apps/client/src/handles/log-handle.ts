@@ -55,7 +55,7 @@ export class LogView<T> implements LogHandle<T> {
       await scope.connect();
     } catch (error) {
       if (namesPartitions(error)) return new PartitionedView(await findPartitions(scope), this.#codec, handleOf);
-      if (!mayNameLetters(scope, error) || (await findLetters(scope, this.name)) === undefined) throw error;
+      if (!mayNameLetters(scope, error) || (await findLetters(scope.client, this.name)) === undefined) throw error;
     }
     return undefined;
   }
@@ -72,16 +72,16 @@ export class LogView<T> implements LogHandle<T> {
     try {
       requireAppendOptions('append', value, options);
       const { expectedOffset, signal } = options;
-      const { components } = this.#scope;
+      const { components } = this.#scope.client;
       const record = recordOf(
         this.#codec,
         value,
         hasRecordOptions(options) ? options : undefined,
         components.clock.wallMs(),
       );
-      return this.#scope.handOut(this.#router().append(record, expectedOffset, signal && { signal }));
+      return this.#scope.client.handOut(this.#router().append(record, expectedOffset, signal && { signal }));
     } catch (error) {
-      return this.#scope.handOut(Promise.reject(error));
+      return this.#scope.client.handOut(Promise.reject(error));
     }
   }
 
@@ -91,24 +91,24 @@ export class LogView<T> implements LogHandle<T> {
   ): Promise<AppendedBatch> {
     try {
       requireBatchOptions(options);
-      const { components } = this.#scope;
+      const { components } = this.#scope.client;
       const encoded = recordsOf(records, this.#codec, components.clock.wallMs());
       const { expectedOffset, signal } = options;
-      return this.#scope.handOut(this.#router().appendBatch(encoded, expectedOffset, signal && { signal }));
+      return this.#scope.client.handOut(this.#router().appendBatch(encoded, expectedOffset, signal && { signal }));
     } catch (error) {
-      return this.#scope.handOut(Promise.reject(error));
+      return this.#scope.client.handOut(Promise.reject(error));
     }
   }
 
   delete(key: Uint8Array | string, options: DeleteOptions = {}): Promise<Appended> {
     try {
       requireAppendOptions('delete', key, options);
-      const { components } = this.#scope;
+      const { components } = this.#scope.client;
       const { headers, producerTimeMs, expectedOffset, signal } = options;
       const record = tombstoneOf({ key, headers, producerTimeMs }, components.clock.wallMs());
-      return this.#scope.handOut(this.#router().append(record, expectedOffset, signal && { signal }));
+      return this.#scope.client.handOut(this.#router().append(record, expectedOffset, signal && { signal }));
     } catch (error) {
-      return this.#scope.handOut(Promise.reject(error));
+      return this.#scope.client.handOut(Promise.reject(error));
     }
   }
 
@@ -138,7 +138,7 @@ export class LogView<T> implements LogHandle<T> {
     // Check the options now, as a read without a cursor does.
     void this.#read({ ...options, from }).close();
     const { init } = this.#scope;
-    return consumersOf(this.#scope).read({
+    return consumersOf(this.#scope.client).read({
       ...{ cursor, log: init.log, from: wireFrom(from), deadlineMs: init.deadlineMs, signal: options.signal },
       limit: options.limit,
       onSkipped,

@@ -7,6 +7,7 @@ import type { FoundPartitions } from '../append/log-router.js';
 import { PartitionSenders } from '../append/partition-senders.js';
 import type { SenderSettings } from '../append/pending-appends.js';
 import type { AppendLimits } from '../append/pending-batch.js';
+import type { ClientScope } from '../connection/client-scope.js';
 import type { LogScope } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
 import { invalidCall, needsOnePartition } from '../failures.js';
@@ -30,8 +31,8 @@ export interface OpenSenders {
 export type PartitionHandle<T> = (partition: number) => LogHandle<T>;
 
 /** Looks up the partitions of a scope's name. @throws CommitlogError `LOG_NOT_FOUND` */
-export async function findPartitions({ first, init }: LogScope): Promise<Partitions> {
-  return new Partitions(init.log, await openPartitioned(first, init.log), first);
+export async function findPartitions({ client, init }: LogScope): Promise<Partitions> {
+  return new Partitions(init.log, await openPartitioned(client, init.log), client);
 }
 
 /**
@@ -40,14 +41,14 @@ export async function findPartitions({ first, init }: LogScope): Promise<Partiti
  */
 export class Partitions implements FoundPartitions {
   readonly name: string;
-  readonly client: LogScope;
+  readonly client: ClientScope;
   readonly #router: KeyRouter;
   /** Absent with one partition, and if the log had grown: it then cannot become compacted. */
   readonly #strays: StrayDeletions | undefined;
   /** The newest description that a read has found. */
   #opened: OpenPartitions;
 
-  constructor(name: string, opened: OpenPartitions, client: LogScope) {
+  constructor(name: string, opened: OpenPartitions, client: ClientScope) {
     const { partitioned, partitioning } = opened;
     this.name = name;
     this.client = client;

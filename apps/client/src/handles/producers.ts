@@ -1,4 +1,5 @@
 import { LogProducer, type ProducerSender } from '../append/log-producer.js';
+import type { ClientScope } from '../connection/client-scope.js';
 import type { LogScope } from '../connection/log-scope.js';
 import { closed, writesFailed } from '../failures.js';
 import type { Codec } from '../public/codec.js';
@@ -17,7 +18,7 @@ export interface ProducerInit<T> {
 export function producerOf<T, One extends Appended, Many extends One | readonly One[]>(
   { log, name, codec }: ProducerInit<T>,
   { sender, release }: { readonly sender: ProducerSender<One, Many>; readonly release: () => void },
-  { components: { clock, reportUnlessSeen } }: LogScope,
+  { components: { clock, reportUnlessSeen } }: ClientScope,
 ): LogProducer<T, One, Many> {
   return new LogProducer(name, {
     sender,
@@ -39,7 +40,7 @@ export function handleProducer<T>(settings: ProducerSettings, codec: Codec<T>, s
     for (const each of releases.splice(0)) each();
   };
   const init = { log: scope.init.log, name, codec };
-  const producer = producerOf<T, Appended, AppendedBatch>(init, { sender: plain.sender, release }, scope);
+  const producer = producerOf<T, Appended, AppendedBatch>(init, { sender: plain.sender, release }, scope.client);
   releases.push(scope.addProducer(producer));
   plain.sender.findPartitions = async () => {
     const partitions = await findPartitions(scope);

@@ -175,7 +175,8 @@ export class RoutedReading<T> implements Reading<T> {
     const { refusal } = directory;
     // The cursor of a plain log waits until that log exists, or reports why it cannot.
     const letters =
-      this.#mayNameLetters(refusal) && (await this.#lookUp(findLetters(scope, scope.init.log)).catch(() => false));
+      this.#mayNameLetters(refusal) &&
+      (await this.#lookUp(findLetters(scope.client, scope.init.log)).catch(() => false));
     if (!namesPartitions(refusal) && !letters) return undefined;
     await plain.close();
     return refusal;
@@ -221,7 +222,7 @@ export class RoutedReading<T> implements Reading<T> {
       const partitions = await findPartitions(scope);
       return () => partitions.read(this.#options, (partition) => handleOf(partitions.scopeOf(partition)));
     }
-    const letters = await findLetters(scope, scope.init.log);
+    const letters = await findLetters(scope.client, scope.init.log);
     if (letters === undefined) throw refusal;
     return () => this.#readLetters(letters);
   }
@@ -240,8 +241,8 @@ export class RoutedReading<T> implements Reading<T> {
       watch,
       placeOf: (at) => ({ partition: logs[at]!.partition, log: logs[at]!.log }),
       read: (at, isNew) =>
-        handleOf(scope.of(logs[at]!.log)).read({ ...partOptions(options, isNew), logId: logs[at]!.id }),
-      clock: scope.components.backgroundClock,
+        handleOf(scope.client.of(logs[at]!.log)).read({ ...partOptions(options, isNew), logId: logs[at]!.id }),
+      clock: scope.client.components.backgroundClock,
     });
   }
 

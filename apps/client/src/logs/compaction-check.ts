@@ -1,5 +1,5 @@
 import { type Partitioning, partitionName } from '@commitlog/api/client';
-import type { LogScope } from '../connection/log-scope.js';
+import type { ClientScope } from '../connection/client-scope.js';
 import { findLog } from './log-lookup.js';
 import type { OpenPartitions } from './partitions-client.js';
 
@@ -13,10 +13,10 @@ export class CompactionCheck {
   isCompacted: boolean;
   readonly #name: string;
   readonly #partitioning: Partitioning;
-  readonly #client: LogScope;
+  readonly #client: ClientScope;
   #pausedUntilMs = Number.NEGATIVE_INFINITY;
 
-  constructor(name: string, { partitioned, partitioning }: OpenPartitions, client: LogScope) {
+  constructor(name: string, { partitioned, partitioning }: OpenPartitions, client: ClientScope) {
     this.isCompacted = partitioned?.compaction !== undefined;
     this.#name = name;
     this.#partitioning = partitioning;

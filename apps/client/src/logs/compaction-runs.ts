@@ -3,7 +3,7 @@ import { inspect, isDeepStrictEqual } from 'node:util';
 import { decodeBlocking } from '@commitlog/api/client';
 import { Backoff, sleep, TaskLimit, untilAborted } from '@commitlog/runtime';
 import { askAnyServer } from '../connection/any-server.js';
-import type { LogScope } from '../connection/log-scope.js';
+import type { ClientScope } from '../connection/client-scope.js';
 import { CommitlogError } from '../errors.js';
 import { aborted, invalid } from '../failures.js';
 import type { CompactedLog, CompactionRun, CompactOptions, LogDescription, LogDetails } from '../public/logs.js';
@@ -11,7 +11,7 @@ import { compactionStatusOf } from './log-messages.js';
 import { partitionMissing } from './partitions-client.js';
 
 interface CompactionComponents {
-  readonly scope: LogScope;
+  readonly scope: ClientScope;
   readonly describe: () => Promise<LogDetails>;
 }
 
@@ -68,7 +68,7 @@ function logsOf(log: LogDetails): readonly LogDescription[] {
 async function compactLog(
   { name: log, id: logId }: LogDescription,
   { onProgress, signal, requests, pauseMsMax }: Call,
-  scope: LogScope,
+  scope: ClientScope,
 ): Promise<CompactedLog> {
   const { clock, random } = scope.components;
   const backoff = new Backoff(random, { first: pauseMs.first, max: pauseMsMax });

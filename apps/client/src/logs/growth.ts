@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import type { logsV1 } from '@commitlog/api/client';
 import type { CallTimeout } from '../connection/any-server.js';
-import type { LogScope } from '../connection/log-scope.js';
+import type { ClientScope } from '../connection/client-scope.js';
 import { invalid } from '../failures.js';
 import type { LogChange, LogDescription } from '../public/logs.js';
 import { type ChangeRequest, changeLog, type LogKind, partitionedLogs } from './log-kinds.js';
@@ -26,7 +26,7 @@ export function requireGrowth(change: LogChange): void {
 
 /** Changes the other settings first: a growth cannot be undone if they are refused. */
 export async function grow(
-  service: LogScope['logs'],
+  service: ClientScope['logs'],
   { growth, request }: Required<Omit<PlannedChange, 'kind'>>,
   how: CallTimeout,
 ): Promise<LogDescription> {

@@ -1,13 +1,13 @@
 import type { logsV1 } from '@commitlog/api/client';
 import { type AnyServerOptions, askAnyServer } from '../connection/any-server.js';
-import type { LogScope } from '../connection/log-scope.js';
+import type { ClientScope } from '../connection/client-scope.js';
 
 /**
  * The log that has this name now, if the client may use it. `DescribeLog` would need the permission
  * `describe` or `admin`.
  */
 export async function findLog(
-  scope: LogScope,
+  scope: ClientScope,
   name: string,
   options?: Pick<AnyServerOptions, 'deadlineMs' | 'isShortRead'>,
 ): Promise<logsV1.LogDescription | undefined> {

@@ -1,5 +1,6 @@
 import { type PartitionLayout, sourceNameOf } from '@commitlog/api/client';
 import { hasErrorCode, sleep } from '@commitlog/runtime';
+import type { ClientScope } from '../connection/client-scope.js';
 import type { LogScope } from '../connection/log-scope.js';
 import type { LogDescription } from '../public/logs.js';
 import { findLog } from './log-lookup.js';
@@ -24,13 +25,13 @@ export function mayNameLetters({ init }: LogScope, refusal: unknown): boolean {
 }
 
 /** @returns `undefined` unless the part before `.dead` is the name of a partitioned log */
-export async function findLetters({ first }: LogScope, lettersName: string): Promise<PartitionLetters | undefined> {
+export async function findLetters(client: ClientScope, lettersName: string): Promise<PartitionLetters | undefined> {
   const name = sourceNameOf(lettersName);
   if (name === undefined) return undefined;
   // The log with exactly this name comes first.
-  for await (const source of new LogsClient(first).list({ prefix: name, partitioned: true })) {
+  for await (const source of new LogsClient(client).list({ prefix: name, partitioned: true })) {
     if (source.name !== name) break;
-    const letters = new PartitionLetters(source, first);
+    const letters = new PartitionLetters(source, client);
     await letters.refresh();
     return letters;
   }
@@ -42,7 +43,7 @@ export async function findLetters({ first }: LogScope, lettersName: string): Pro
  *
  * @param refusal the error of a call with these names. It is thrown if they contain no such name
  */
-export async function expandLetters(scope: LogScope, names: readonly string[], refusal: unknown): Promise<string[]> {
+export async function expandLetters(scope: ClientScope, names: readonly string[], refusal: unknown): Promise<string[]> {
   if (!hasErrorCode(refusal, ...refusalCodes)) throw refusal;
   const expand = async (name: string): Promise<readonly string[]> => {
     const logs = (await findLetters(scope, name))?.current.logs ?? [];
@@ -56,11 +57,11 @@ export async function expandLetters(scope: LogScope, names: readonly string[], r
 /** Finds the dead-letter logs of a partitioned log, as a `PartitionWatch` finds partitions. */
 export class PartitionLetters {
   readonly #source: LogDescription;
-  readonly #client: LogScope;
+  readonly #client: ClientScope;
   /** In the order in which they were found. */
   readonly #logs: LetterLog[] = [];
 
-  constructor(source: LogDescription, client: LogScope) {
+  constructor(source: LogDescription, client: ClientScope) {
     this.#source = source;
     this.#client = client;
   }

@@ -1,7 +1,7 @@
 import { ApiError } from '@commitlog/api/client';
 import { sleep } from '@commitlog/runtime';
 import { askAnyServer, type CallTimeout } from '../connection/any-server.js';
-import type { LogScope } from '../connection/log-scope.js';
+import type { ClientScope } from '../connection/client-scope.js';
 import { isPassing, toCommitlogError } from '../failures.js';
 import { describePartitioned, isMissingOrDenied, type OpenPartitions, wholePartitions } from './partitions-client.js';
 
@@ -26,9 +26,9 @@ export class PartitionWatch {
   /** The same log as at the start. If another one takes its name, the reads notice that. */
   current: OpenPartitions;
   readonly #name: string;
-  readonly #client: LogScope;
+  readonly #client: ClientScope;
 
-  constructor(name: string, opened: OpenPartitions, client: LogScope) {
+  constructor(name: string, opened: OpenPartitions, client: ClientScope) {
     this.#name = name;
     this.current = opened;
     this.#client = client;

@@ -10,7 +10,7 @@ import {
   partitionsMax,
 } from '@commitlog/api/client';
 import { askAnyServer, type CallTimeout } from '../connection/any-server.js';
-import type { LogScope } from '../connection/log-scope.js';
+import type { ClientScope } from '../connection/client-scope.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
 import type { AdoptOptions, NewLogSettings, PartitionedLogSettings } from '../public/logs.js';
@@ -29,7 +29,7 @@ export interface OpenPartitions extends PartitionLayout {
  * been adopted. With `refusesOrdinaryLogs`, the call fails then.
  */
 export async function createPartitioned(
-  scope: LogScope,
+  scope: ClientScope,
   name: string,
   partitions: number,
   settings: NewLogSettings,
@@ -47,21 +47,21 @@ export async function createPartitioned(
 }
 
 /** @throws CommitlogError `LOG_NOT_FOUND`, also if one partition is missing */
-export async function openPartitioned(scope: LogScope, name: string): Promise<OpenPartitions> {
+export async function openPartitioned(scope: ClientScope, name: string): Promise<OpenPartitions> {
   const request = { name: named(name) };
   const call = (how: CallTimeout) => scope.logs.describePartitionedLog(request, how);
   return wholePartitions(name, await askAnyServer(scope, call, { isShortRead: true }));
 }
 
 /** As {@link openPartitioned}, but returns `undefined` if no partitioned log has this name. */
-export async function findPartitioned(scope: LogScope, name: string): Promise<OpenPartitions | undefined> {
+export async function findPartitioned(scope: ClientScope, name: string): Promise<OpenPartitions | undefined> {
   const call = (how: CallTimeout) => describePartitioned(scope, name, how);
   const found = await askAnyServer(scope, call, { isShortRead: true });
   return found && wholePartitions(name, found);
 }
 
 export async function adoptPartitions(
-  scope: LogScope,
+  scope: ClientScope,
   name: string,
   options: AdoptOptions,
 ): Promise<logsV1.PartitionedLogDescription | undefined> {
@@ -75,7 +75,7 @@ export async function adoptPartitions(
 
 /** One attempt. Returns `undefined` if no partitioned log has this name. */
 export async function describePartitioned(
-  scope: LogScope,
+  scope: ClientScope,
   name: string,
   how: CallTimeout,
 ): Promise<logsV1.DescribePartitionedLogResponse | undefined> {

@@ -1,15 +1,15 @@
 import { inspect } from 'node:util';
 import { askAnyServer, type CallTimeout } from '../connection/any-server.js';
-import type { LogScope } from '../connection/log-scope.js';
+import type { ClientScope } from '../connection/client-scope.js';
 import { invalid } from '../failures.js';
 import { requireWithin } from '../public/options.js';
 import type { QuotaKind, QuotaList, Quotas, ThrottledSubject } from '../public/quotas.js';
 
 /** Manages quotas through any server of the cluster. */
 export class QuotasClient implements Quotas {
-  readonly #scope: LogScope;
+  readonly #scope: ClientScope;
 
-  constructor(scope: LogScope) {
+  constructor(scope: ClientScope) {
     this.#scope = scope;
   }
 

@@ -1,12 +1,12 @@
 import type { RestoreCall, RestoreCalls } from '@commitlog/api/client';
 import { askAnyServer, type CallTimeout } from '../connection/any-server.js';
-import type { LogScope } from '../connection/log-scope.js';
+import type { ClientScope } from '../connection/client-scope.js';
 
 /** Time that an attempt gets for each partition, in addition to its share of the deadline. */
 const partitionMs = 100;
 
 /** @internal */
-export function restoreCalls(scope: LogScope): RestoreCalls {
+export function restoreCalls(scope: ClientScope): RestoreCalls {
   const repeated =
     <Request, Response>(
       call: (request: Request, how: CallTimeout) => Promise<Response>,

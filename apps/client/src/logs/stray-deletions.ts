@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { hasErrorCode, TaskLimit, untilAborted } from '@commitlog/runtime';
 import { askAnyServer } from '../connection/any-server.js';
-import type { LogScope } from '../connection/log-scope.js';
+import type { ClientScope } from '../connection/client-scope.js';
 import { CommitlogError } from '../errors.js';
 import { aborted } from '../failures.js';
 import type { AppendStray, DeletedStrays } from '../public/commitlog.js';
@@ -56,13 +56,13 @@ export class StrayDeletions {
   /** The names of the partitions. */
   readonly #logs: readonly string[];
   readonly #compaction: CompactionCheck;
-  readonly #client: LogScope;
+  readonly #client: ClientScope;
   readonly #searches = new TaskLimit(searchesMax);
   /** The last round, until it begins. A search must see all records from before its deletions. */
   #waiting: Round | undefined;
   #idle: Promise<unknown> = Promise.resolve();
 
-  constructor(name: string, opened: OpenPartitions, client: LogScope) {
+  constructor(name: string, opened: OpenPartitions, client: ClientScope) {
     this.#name = name;
     this.#logs = opened.logs.map(({ log }) => log);
     this.#compaction = new CompactionCheck(name, opened, client);

@@ -2,7 +2,7 @@ import { hostname } from 'node:os';
 import { inspect } from 'node:util';
 import { ChannelCredentials, ClientTls, pemFiles, type TlsMaterial } from '@commitlog/api/client';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
-import { LogScope } from '../connection/log-scope.js';
+import { ClientScope } from '../connection/client-scope.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
 import { Client } from '../handles/client.js';
@@ -48,9 +48,8 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
   const codec = settings.codec ?? (bytes() as unknown as Codec<T>);
   requireCodec(codec, 'encode', 'decode');
   const { credentials, close } = await credentialsOf(settings);
-  const scope = new LogScope(
+  const scope = new ClientScope(
     {
-      log: 'default',
       servers,
       deadlineMs: deadlineMs ?? 10_000,
       isPatient: deadlineMs === undefined,
@@ -78,7 +77,7 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
     },
   );
   try {
-    if (!lazy) await scope.connections.reach(scope.directory);
+    if (!lazy) await scope.connections.reach(scope.connections.cluster);
   } catch (error) {
     await scope.close();
     throw error;

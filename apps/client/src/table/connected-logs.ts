@@ -1,6 +1,7 @@
 import { partitionName } from '@commitlog/api/client';
 import { KeyRouter } from '../append/key-router.js';
 import type { Sender } from '../append/sender.js';
+import type { ClientScope } from '../connection/client-scope.js';
 import type { LogScope, OpenReading } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
 import { closed } from '../failures.js';
@@ -13,14 +14,14 @@ import type { OpenLogs, TableLog, TableLogs } from './table-logs.js';
 /** The logs of one table, over the connections of its client. */
 export class ConnectedLogs implements TableLogs {
   readonly #name: string;
-  readonly #client: LogScope;
+  readonly #client: ClientScope;
   /** By name. They stay while the table follows the same log, so that appends keep their order. */
   readonly #scopes: Map<string, LogScope> = new Map();
   #partitioned: { readonly id: string | undefined; readonly router: KeyRouter } | undefined;
   #reading: OpenReading | undefined;
   #isClosed = false;
 
-  constructor(name: string, client: LogScope) {
+  constructor(name: string, client: ClientScope) {
     this.#name = name;
     this.#client = client;
   }

@@ -2,7 +2,7 @@ import { ApiError, type groupsV1 } from '@commitlog/api/client';
 import { batchBytesMaxLargest, compressBatch } from '@commitlog/record';
 import { Backoff, sleep, TaskLimit } from '@commitlog/runtime';
 import { askAnyServer, type CallTimeout } from '../connection/any-server.js';
-import type { LogScope } from '../connection/log-scope.js';
+import type { ClientScope } from '../connection/client-scope.js';
 import { CommitlogError } from '../errors.js';
 import { toCommitlogError, tooLarge, tooLate } from '../failures.js';
 import { findPartitioned, type OpenPartitions } from '../logs/partitions-client.js';
@@ -45,11 +45,11 @@ const lateMs = 4000;
 const spareBytes = 60 * 1024;
 /** Maximum size of the fields of one log in a request, without its batch, its name and its id. */
 const fieldBytes = 24;
-const transactors = new WeakMap<LogScope, Transactor>();
+const transactors = new WeakMap<ClientScope, Transactor>();
 
 /** The one that all handles of a client share. */
-export function transactorOf({ first }: LogScope): Transactor {
-  return transactors.getOrInsertComputed(first, () => new Transactor(first));
+export function transactorOf(scope: ClientScope): Transactor {
+  return transactors.getOrInsertComputed(scope, () => new Transactor(scope));
 }
 
 /**
@@ -57,14 +57,14 @@ export function transactorOf({ first }: LogScope): Transactor {
  * their attempts are numbered, so the coordinator commits each at most once.
  */
 export class Transactor {
-  readonly #scope: LogScope;
+  readonly #scope: ClientScope;
   readonly #running = new TaskLimit(runningMax);
   /** Apart from the others, because they keep their turns beyond any deadline. */
   readonly #ofConsumers = new TaskLimit(runningMax);
   readonly #ids: IdPool;
   readonly #partitioned: Map<string, OpenPartitions> = new Map();
 
-  constructor(scope: LogScope) {
+  constructor(scope: ClientScope) {
     this.#scope = scope;
     this.#ids = new IdPool(scope.components.clock);
   }

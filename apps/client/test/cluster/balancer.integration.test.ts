@@ -2,7 +2,7 @@ import { ChannelCredentials, connectivityState, experimental, Metadata } from '@
 import { freePorts, nodeClock, nodeRandom } from '@commitlog/runtime/node';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { type CallRole, ClusterPicker, roleKey, serverKey } from '../../src/cluster/balancer.js';
-import { LogScope } from '../../src/connection/log-scope.js';
+import { ClientScope } from '../../src/connection/client-scope.js';
 import { FakeServer } from '../fake-server.js';
 
 const { READY, CONNECTING, TRANSIENT_FAILURE } = connectivityState;
@@ -70,37 +70,37 @@ async function inBackoff() {
   // The backoff never ends, because its timer does not run.
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   onTestFinished(() => void vi.useRealTimers());
-  const first = new LogScope(
-    { log: 'first', servers: [address], deadlineMs: 10_000, pendingBytesMax: 1 << 21 },
+  const scope = new ClientScope(
+    { servers: [address], deadlineMs: 10_000, pendingBytesMax: 1 << 21 },
     {
       ...{ credentials: ChannelCredentials.createInsecure(), clock: nodeClock, backgroundClock: nodeClock },
       ...{ random: nodeRandom, host: 'test', defer: queueMicrotask },
     },
   );
-  await expect(first.logs.describeLog({ log: 'first' })).rejects.toThrow('cannot reach any server');
-  return { first, port, address };
+  await expect(scope.logs.describeLog({ log: 'first' })).rejects.toThrow('cannot reach any server');
+  return { scope, port, address };
 }
 
-test.each(['first', 'other', 'default'])('connects to a new leader of the %s log without a backoff', async (log) => {
-  const { first, port, address } = await inBackoff();
+test.each(['other', 'default'])('connects to a new leader of the %s log without a backoff', async (log) => {
+  const { scope, port, address } = await inBackoff();
   const server = await FakeServer.start(async () => {}, port);
   onTestFinished(async () => {
     vi.useRealTimers();
-    await first.close();
+    await scope.close();
     await server.stop();
   });
-  const connected = new Promise((resolve) => first.connections.cluster.onConnected(resolve));
-  (log === 'first' ? first : first.of(log)).directory.hinted({ id: 'n1', address });
+  const connected = new Promise((resolve) => scope.connections.cluster.onConnected(resolve));
+  scope.of(log).directory.hinted({ id: 'n1', address });
   expect(await connected).toEqual(new Set([address]));
 });
 
 test.each(['one tick', 'many ticks'])('new leaders of many logs in %s do not lengthen the backoff', async (when) => {
-  const { first, address } = await inBackoff();
+  const { scope, address } = await inBackoff();
   onTestFinished(async () => {
     vi.useRealTimers();
-    await first.close();
+    await scope.close();
   });
-  const directories = Array.from({ length: 40 }, (_, at) => first.of(`log-${at}`).directory);
+  const directories = Array.from({ length: 40 }, (_, at) => scope.of(`log-${at}`).directory);
   const tick = () => new Promise((resolve) => process.nextTick(resolve));
   // With a spy, `restoreAllMocks` in a later file would bring the fake timers back.
   const fake = setTimeout;

@@ -3,7 +3,7 @@ import type { Clock } from '@commitlog/runtime';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
 import { until } from '@commitlog/simulation/test/until.js';
 import { expect, onTestFinished, test } from 'vitest';
-import { LogScope } from '../../src/connection/log-scope.js';
+import { ClientScope } from '../../src/connection/client-scope.js';
 import { newServer, serveOnly } from '../fake-server.js';
 
 /** Two servers, one of which leads all logs. The other one names it when it refuses an append. */
@@ -44,7 +44,6 @@ async function startServers() {
   return { addresses, former: nodes.get('n1')!, handOver: () => Object.assign(state, { leader: 'n2', term: 2n }) };
 }
 
-/** @param logs the first one is the client's first log */
 async function given(logs: readonly string[]) {
   const servers = await startServers();
   const timers = { areStopped: false };
@@ -56,17 +55,17 @@ async function given(logs: readonly string[]) {
         if (!timers.areStopped) callback();
       }),
   };
-  const first = new LogScope(
-    { log: logs[0]!, servers: servers.addresses, deadlineMs: 120_000, pendingBytesMax: 1 << 21 },
+  const client = new ClientScope(
+    { servers: servers.addresses, deadlineMs: 120_000, pendingBytesMax: 1 << 21 },
     {
       ...{ credentials: ChannelCredentials.createInsecure(), clock, backgroundClock: clock },
       ...{ random: nodeRandom, host: 'test', defer: queueMicrotask },
     },
   );
-  onTestFinished(() => first.close());
-  const scopes = [first, ...logs.slice(1).map((log) => first.of(log))];
+  onTestFinished(() => client.close());
+  const scopes = logs.map((log) => client.of(log));
   for (const scope of scopes) await scope.connect();
-  await until('both servers are connected', () => first.connections.cluster.connected.size === 2);
+  await until('both servers are connected', () => client.connections.cluster.connected.size === 2);
   return { ...servers, scopes, timers };
 }
 

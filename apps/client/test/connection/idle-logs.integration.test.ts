@@ -7,7 +7,7 @@ import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
 import { SimulatedClock } from '@commitlog/simulation';
 import { until } from '@commitlog/simulation/test/until.js';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { LogScope } from '../../src/connection/log-scope.js';
+import { ClientScope } from '../../src/connection/client-scope.js';
 import { Client } from '../../src/handles/client.js';
 import { text } from '../../src/index.js';
 import { WeakValues } from '../../src/node/weak-values.js';
@@ -21,8 +21,8 @@ afterAll(() => cluster.stop());
 
 function given(servers = cluster.addresses) {
   const backgroundClock = new SimulatedClock();
-  const first = new LogScope(
-    { log: 'default', servers, deadlineMs: 600_000, pendingBytesMax: 1 << 21 },
+  const scope = new ClientScope(
+    { servers, deadlineMs: 600_000, pendingBytesMax: 1 << 21 },
     {
       credentials: ChannelCredentials.createInsecure(),
       clock: nodeClock,
@@ -33,10 +33,10 @@ function given(servers = cluster.addresses) {
       defer: (work) => process.nextTick(work),
     },
   );
-  onTestFinished(() => first.close());
+  onTestFinished(() => scope.close());
   // These never sleep, so that all other logs may.
-  for (let at = 0; at < 8; at += 1) first.open(`awake/${at}`);
-  return { first, client: new Client(first, text()), idle: (ms = 30_000) => backgroundClock.advance(ms) };
+  for (let at = 0; at < 8; at += 1) scope.open(`awake/${at}`);
+  return { scope, client: new Client(scope, text()), idle: (ms = 30_000) => backgroundClock.advance(ms) };
 }
 
 async function valuesOf(records: AsyncIterable<{ readonly value: string }>): Promise<string[]> {
@@ -57,12 +57,12 @@ async function untilCollected(...references: readonly WeakRef<object>[]): Promis
 }
 
 test('a refresh does not create a purged log, but an append does', async () => {
-  const { first, client } = given();
+  const { scope, client } = given();
   await client.log('purged').append('a');
   await client.log('purged').producer().append('b');
   await client.logs.delete('purged');
   await client.logs.purge('purged');
-  expect(await first.of('purged').directory.refresh()).toBe(true);
+  expect(await scope.of('purged').directory.refresh()).toBe(true);
   await expect(client.logs.describe('purged')).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
   expect(await client.log('purged').append('c')).toMatchObject({ offset: 0 });
 });
@@ -70,15 +70,15 @@ test('a refresh does not create a purged log, but an append does', async () => {
 test('an append creates a purged log again while its former leader is down', async () => {
   const three = await createTestCluster({ settings: { 'auto-create': true } });
   onTestFinished(() => three.stop());
-  const { first, client } = given(three.addresses);
+  const { scope, client } = given(three.addresses);
   await client.log('purged').append('a');
-  const { directory } = first.of('purged');
+  const { directory } = scope.of('purged');
   // As after many elections, so that the new log has a lower term.
   directory.update({ term: 100, servers: directory.servers });
   await client.logs.delete('purged');
   await client.logs.purge('purged');
   await three.stopNode(directory.servers.find(({ isLeader }) => isLeader)!.id);
-  await until('the connection has ended', () => !first.connections.cluster.connected.has(directory.leader!));
+  await until('the connection has ended', () => !scope.connections.cluster.connected.has(directory.leader!));
   const append = () => client.log('purged').append('b');
   // If the leader changes while a copy is unanswered, the SDK cannot tell which log has got that.
   const isInDoubt = ({ outcome, cause }: { outcome: string; cause?: { code: string } }) =>
@@ -88,22 +88,22 @@ test('an append creates a purged log again while its former leader is down', asy
 });
 
 test('an idle log frees its sender, and continues its producer and sequence', async () => {
-  const { first, client, idle } = given();
+  const { scope, client, idle } = given();
   await client.log('continued').append('a');
-  const { identity } = first.of('continued').appends;
-  const sender = new WeakRef(first.of('continued').appends);
+  const { identity } = scope.of('continued').appends;
+  const sender = new WeakRef(scope.of('continued').appends);
   idle();
   await untilCollected(sender);
   await client.log('continued').append('b');
-  expect(first.of('continued').appends.identity).toEqual(identity);
+  expect(scope.of('continued').appends.identity).toEqual(identity);
   expect(await valuesOf(client.log('continued').read())).toEqual(['a', 'b']);
 });
 
 test('an append after a sleep fences a batch whose outcome is unknown', async () => {
-  const { first, client, idle } = given();
+  const { scope, client, idle } = given();
   const log = client.log('fenced');
   await log.append('a');
-  const sender = first.of('fenced').appends;
+  const sender = scope.of('fenced').appends;
   const { producerId, producerEpoch } = sender.identity!;
   const abort = new AbortController();
   const unknown = log.append('b', { signal: abort.signal });
@@ -111,17 +111,17 @@ test('an append after a sleep fences a batch whose outcome is unknown', async ()
   await expect(unknown).rejects.toMatchObject({ outcome: 'unknown' });
   idle();
   await log.append('c');
-  expect(first.of('fenced').appends).not.toBe(sender);
-  expect(first.of('fenced').appends.identity).toMatchObject({ producerId, producerEpoch: producerEpoch + 1 });
+  expect(scope.of('fenced').appends).not.toBe(sender);
+  expect(scope.of('fenced').appends.identity).toMatchObject({ producerId, producerEpoch: producerEpoch + 1 });
 });
 
 test('forgets logs without a handle after an hour, and keeps the order of the others', async () => {
-  const { first, client, idle } = given();
+  const { scope, client, idle } = given();
   const held = client.log('held');
   await held.append('a');
   await client.log('dropped').append('a');
   await client.partitioned('parts', 1).then((log) => log.append('a', { key: 'k' }));
-  const dropped = [first.of('dropped'), first.of('parts/0'), first.of('parts/0').appends.router!];
+  const dropped = [scope.of('dropped'), scope.of('parts/0'), scope.of('parts/0').appends.router!];
   const references = dropped.splice(0).map((each) => new WeakRef(each));
   idle(3_700_000);
   await untilCollected(...references);

@@ -4,7 +4,7 @@ import { nodeRandom } from '@commitlog/runtime/node';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { LogLocator } from '../../src/cluster/log-locator.js';
-import { LogScope } from '../../src/connection/log-scope.js';
+import { ClientScope } from '../../src/connection/client-scope.js';
 import { FakeServer } from '../fake-server.js';
 
 test('stops searching for the leader of a closed log while the client stays open', async () => {
@@ -13,8 +13,8 @@ test('stops searching for the leader of a closed log while the client stays open
   const leaderless = { term: 2, servers: [{ id: 'n1', address, isLeader: false }] };
   const locate = vi.spyOn(LogLocator.prototype, 'locate').mockResolvedValue(leaderless);
   const clock = new SimulatedClock();
-  const first = new LogScope(
-    { log: 'first', servers: [address], deadlineMs: 10_000, pendingBytesMax: 1 << 21 },
+  const scope = new ClientScope(
+    { servers: [address], deadlineMs: 10_000, pendingBytesMax: 1 << 21 },
     {
       ...{ credentials: ChannelCredentials.createInsecure(), clock, backgroundClock: clock },
       ...{ random: nodeRandom, host: 'test', defer: queueMicrotask },
@@ -22,7 +22,7 @@ test('stops searching for the leader of a closed log while the client stays open
   );
   onTestFinished(async () => {
     locate.mockRestore();
-    await first.close();
+    await scope.close();
     await server.stop();
   });
   const passSecond = async (): Promise<void> => {
@@ -32,7 +32,7 @@ test('stops searching for the leader of a closed log while the client stays open
   };
   // Clients of other test files share this process, and the class.
   const searches = () => locate.mock.calls.filter(([wanted]) => wanted().log === 'other');
-  const other = first.of('other');
+  const other = scope.of('other');
   void other.directory.seekLeader();
   await passSecond();
   expect(searches()).toHaveLength(2);
@@ -44,17 +44,17 @@ test('stops searching for the leader of a closed log while the client stays open
 test('forgets the senders of a closed handle of `default`, whose directory stays', async () => {
   const server = await FakeServer.start(async () => {});
   const clock = new SimulatedClock();
-  const first = new LogScope(
-    { log: 'first', servers: [server.address], deadlineMs: 10_000, pendingBytesMax: 1 << 21 },
+  const scope = new ClientScope(
+    { servers: [server.address], deadlineMs: 10_000, pendingBytesMax: 1 << 21 },
     {
       ...{ credentials: ChannelCredentials.createInsecure(), clock, backgroundClock: clock },
       ...{ random: nodeRandom, host: 'test', defer: queueMicrotask },
     },
   );
-  onTestFinished(() => first.close().then(() => server.stop()));
-  const other = first.of('default');
+  onTestFinished(() => scope.close().then(() => server.stop()));
+  const other = scope.of('default');
   const leaderReady = vi.spyOn(other.appends, 'leaderReady');
   await other.close();
-  first.connections.cluster.leaderConnected();
+  scope.connections.cluster.leaderConnected();
   expect(leaderReady).not.toHaveBeenCalled();
 });

@@ -2,7 +2,7 @@ import { ApiError, type groupsV1 } from '@commitlog/api/client';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, test } from 'vitest';
 import { CallStarts } from '../../src/call-starts.js';
-import type { LogScope } from '../../src/connection/log-scope.js';
+import type { ClientScope } from '../../src/connection/client-scope.js';
 import { type ConsumerInput, transactorOf } from '../../src/transaction/transactor.js';
 
 /** A client whose server takes 5 s for a log in `slow`, and never answers for one in `silent`. */
@@ -25,12 +25,12 @@ function rig({ slow = '', silent = '', refusal = undefined as ApiError | undefin
       throw new ApiError('DEADLINE_EXCEEDED', 'no answer');
     },
   };
-  const first = {
+  const scope = {
     ...{ groups, init: { deadlineMs: 30_000 }, components: { clock, random: { uint32: () => 0 } } },
     connections: { cluster: { batchBytesMax: 8 * 2 ** 20 }, requestStarts: new CallStarts(clock) },
     finishBeforeClose: (work: unknown) => work,
   };
-  const transactor = transactorOf({ first } as unknown as LogScope);
+  const transactor = transactorOf(scope as unknown as ClientScope);
   const run = (logs: readonly string[], input?: ConsumerInput): Promise<unknown> =>
     transactor.run(
       logs.map((log) => ({ log, records: [{ value: Buffer.alloc(valueBytes), time: 0 }], expectedOffset: undefined })),
