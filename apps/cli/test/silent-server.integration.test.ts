@@ -53,7 +53,7 @@ async function interrupted(line: string, answers: Readonly<Record<string, object
 
 const describeGroup = groupsV1.DescribeGroupResponse.fromPartial({
   group: { group: 'billing' },
-  logs: [{ log: 'orders', logId: '1' }],
+  logs: [{ log: 'orders', logId: '1', deadLetterLog: 'orders.dead' }],
 });
 
 describe('a signal during a request that the server never answers', () => {

@@ -13,7 +13,7 @@ async function serve(replay: Replay): Promise<string> {
   const none = () => Promise.reject(new Error('not here'));
   const { methods } = groupsV1.GroupsDefinition;
   const unused = Object.fromEntries(Object.keys(methods).map((name) => [name, none]));
-  const logs = [{ log: 'orders' }, { log: 'returns' }];
+  const logs = ['orders', 'returns'].map((log) => ({ log, deadLetterLog: `${log}.dead` }));
   const nothing = groupsV1.ReplayDeadLettersResponse.fromPartial({ isToSource: true });
   server.serve(groupsV1.GroupsDefinition, {
     ...(unused as Record<keyof typeof methods, typeof none>),
