@@ -1,5 +1,6 @@
 import type { Features } from '@commitlog/api/peer';
-import type { Marker } from '@commitlog/replicated-log';
+import type { CatalogLog } from '@commitlog/catalog';
+import type { ExpiredTombstones, Marker } from '@commitlog/replicated-log';
 import type { Logger, Random } from '@commitlog/runtime';
 import { AppendScheduler } from './append/scheduler.js';
 import type { MarkedLog, WaitObserver } from './calls/append-types.js';
@@ -7,6 +8,7 @@ import type { Call, Caller } from './calls/call.js';
 import type { CheckedKeys } from './calls/read-types.js';
 import { Rates, type RatesComponents } from './quotas/rates.js';
 import { Throttle, type Traffic } from './quotas/throttle.js';
+import { HiddenValues, type HiddenValuesComponents } from './reads/hidden-values.js';
 import { KeyLookups } from './reads/key-lookups.js';
 import { LogReader, type LogReaderComponents } from './reads/log-reader.js';
 import { StrayKeys } from './reads/stray-keys.js';
@@ -48,6 +50,7 @@ export class Broker {
   readonly #markers: LogMarkers;
   readonly #strayKeys: StrayKeys;
   readonly #placements: PlacementChecks;
+  readonly #searchParts: Omit<HiddenValuesComponents, 'signal'>;
 
   constructor(components: BrokerComponents) {
     this.rates = new Rates(components);
@@ -58,6 +61,7 @@ export class Broker {
     const admission = new Admission({ ...routed, uses: this.#uses, placements: this.#placements });
     const scheduler = new AppendScheduler(routed);
     const reader = new LogReader(routed);
+    this.#searchParts = { ...components, reader, strayKeys: this.#strayKeys };
     this.#markers = new LogMarkers({ ...routed, admission, scheduler });
     this.#parts = {
       ...routed,
@@ -96,6 +100,11 @@ export class Broker {
   /** Searches a partition for misplaced keys, for another node. Checks no permission. @internal */
   checkKeys(call: Call, fromOffset: number, caller: Caller): Promise<CheckedKeys> {
     return this.#strayKeys.check(call, fromOffset, caller);
+  }
+
+  /** The offsets of a partition's tombstones that hide a value in another partition. @internal */
+  findHiding(log: CatalogLog, tombstones: ExpiredTombstones, signal: AbortSignal): Promise<readonly number[]> {
+    return new HiddenValues(log, tombstones, { ...this.#searchParts, signal }).search();
   }
 
   /** Opens a throttle, through which a front end passes the records of a client. @internal */

@@ -36,6 +36,7 @@ export type {
   CompactionSettings,
   CompactionStatus,
 } from './compaction/compactor.js';
+export type { ExpiredTombstones } from './compaction/needed-tombstones.js';
 export type { CompactionPolicy } from './compaction/run.js';
 export { type MoveSettings, MoveWriter, moveLog } from './copies/moved-log.js';
 export { RestoredCarrier, type RestoredRecords, type RestoreSettings, restoreLog } from './copies/restored-log.js';

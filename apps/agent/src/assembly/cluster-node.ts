@@ -412,7 +412,11 @@ export class ClusterNode implements ClientServices {
         logger,
         onLeader: () => wakeup.ring(),
         isClockTrusted: () => clocks.isTrusted,
-        nodeCompaction: { onRun: metrics.observeCompaction },
+        nodeCompaction: {
+          onRun: metrics.observeCompaction,
+          hasKeyPlacement: () => features.has('keyPlacement'),
+          findHiding: (partition, tombstones, signal) => this.broker.findHiding(partition, tombstones, signal),
+        },
         archive: this.#newArchive(),
         rewindCursors: (ends) => rewindLogs(ends, { store: system.store, clock, random }),
         catalogClock: clocks.corrected,

@@ -21,9 +21,9 @@ beforeAll(async () => {
 afterAll(() => cluster.stop());
 
 /** A log with the key `ada`. Each partition has one replica, so that most calls are passed on. */
-async function customers(topic: string, { isCompacted = true } = {}) {
+async function customers(topic: string, { isCompacted = true, tombstoneMs = 60_000 } = {}) {
   const session: Session = sessionOn(agents[0]!);
-  const settings = { replicas: 1, ...(isCompacted && { compaction: {} }) } as const;
+  const settings = { replicas: 1, ...(isCompacted && { compaction: { tombstoneMs } }) } as const;
   await session.logs.partitioned.open(topic, { ...partitioning, settings });
   const producer = await connected(kafkajs(cluster.kafkaBrokers).producer());
   /** Append times order the partitions, so each write gets a millisecond of its own. */
@@ -39,6 +39,22 @@ async function customers(topic: string, { isCompacted = true } = {}) {
       inTurn(session.append({ log: `${topic}/${home}` }, encodeBatch([{ key, value: Buffer.from(value) }]))),
     byKafka: (partition: number, value: string | null) =>
       inTurn(producer.send({ topic, messages: [{ partition, key, value }] })),
+    /** Runs compaction until tombstones of the age 0 have expired. @returns how many are left */
+    compact: async (partition: number) => {
+      const log = `${topic}/${partition}`;
+      // The last record of a partition always stays.
+      await producer.send({ topic, messages: [{ partition, key: `last of ${partition}`, value: '' }] });
+      const run = async () => {
+        const { since } = await session.logs.compact({ log });
+        return await vi.waitUntil(async () => {
+          const { isDone, last } = await session.logs.compact({ log }, { since });
+          return isDone && last;
+        }, patience);
+      };
+      await run();
+      await producer.send({ topic, messages: [{ partition, key: `last of ${partition}`, value: '' }] });
+      return (await run()).tombstones;
+    },
     placement: async () => (await session.logs.partitioned.describe(topic)).partitioned.keyPlacement,
     lookUp: async () => {
       const found = await session.findKey(topic, key);
@@ -120,6 +136,29 @@ it.each([
     expect(await lookUp()).toBe(value);
   }
   expect(await placement()).toBeUndefined();
+});
+
+it.each([
+  ['its own partition', home, other],
+  ['another partition', other, home],
+])('keeps an expired tombstone while it hides a value in %s', async (_, valueIn, tombstoneIn) => {
+  const { byKafka, compact, lookUp } = await customers(`hiding-${valueIn}`, { tombstoneMs: 0 });
+  await byKafka(valueIn, 'deleted');
+  await byKafka(tombstoneIn, null);
+  const kept = await compact(tombstoneIn);
+  expect([await lookUp(), kept]).toEqual([undefined, 1]);
+  await byKafka(valueIn, 'newer');
+  await compact(valueIn);
+  expect([await compact(tombstoneIn), await lookUp()]).toEqual([0, 'newer']);
+});
+
+it('keeps an expired tombstone while another partition is deleted', async () => {
+  const { session, byKafka, compact } = await customers('incomplete', { tombstoneMs: 0 });
+  await byKafka(home, null);
+  await session.logs.delete(`incomplete/${other}`);
+  expect(await compact(home)).toBe(1);
+  await session.logs.undelete(`incomplete/${other}`);
+  expect(await compact(home)).toBe(0);
 });
 
 it('reads other partitions only back to the record that it has found', async () => {

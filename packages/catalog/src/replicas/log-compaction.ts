@@ -1,6 +1,7 @@
 import type { SystemStore } from '@commitlog/cluster';
-import type { ReplicatedLogComponents } from '@commitlog/replicated-log';
+import type { ExpiredTombstones, ReplicatedLogComponents } from '@commitlog/replicated-log';
 import type { Logger } from '@commitlog/runtime';
+import { keyPlacementOf } from '../partitioned/key-placement.js';
 import { readCurrentLog } from '../records/catalog-records.js';
 import type { CatalogLog } from '../records/catalog-types.js';
 import { compactionOf, hasCompaction } from './replica-settings.js';
@@ -8,6 +9,14 @@ import { compactionOf, hasCompaction } from './replica-settings.js';
 /** What the compacted logs of a node share. */
 interface NodeCompaction {
   readonly onRun: (outcome: 'done' | 'failed') => void;
+  /** Whether all nodes answer the calls of `findHiding`. Default: false. */
+  readonly hasKeyPlacement?: () => boolean;
+  /** Returns the offsets of a partition's tombstones that hide a value in another partition. */
+  readonly findHiding?: (
+    log: CatalogLog,
+    tombstones: ExpiredTombstones,
+    signal: AbortSignal,
+  ) => Promise<readonly number[]>;
 }
 
 export interface LogCompactionComponents {
@@ -27,14 +36,25 @@ export function logCompaction(
   { nodeCompaction, store, logger }: LogCompactionComponents,
 ): Pick<ReplicatedLogComponents, 'compaction'> {
   if (nodeCompaction === undefined) return {};
-  const { onRun } = nodeCompaction;
+  const { onRun, hasKeyPlacement, findHiding } = nodeCompaction;
+  let confirmed: CatalogLog | undefined;
   return {
     compaction: {
       policy: () => compactionOf(described()),
       // This node's copy may have ages that were raised long ago.
       isCurrent: async (policy) => {
-        const current = await readCurrentLog(store, described().id);
-        return current !== undefined && hasCompaction(current.log, policy);
+        confirmed = (await readCurrentLog(store, described().id))?.log;
+        return confirmed !== undefined && hasCompaction(confirmed, policy);
+      },
+      tombstoneSearch: () => {
+        const log = confirmed!;
+        if (findHiding === undefined || !hasKeyPlacement?.() || !maySpreadKeys(log)) return undefined;
+        return (tombstones, signal) =>
+          findHiding(log, tombstones, signal).catch((error: unknown) => {
+            if (!signal.aborted)
+              logger.warn({ error, log: log.name }, 'cannot search the other partitions: expired tombstones stay');
+            return Array.from(tombstones.values(), ({ offset }) => offset);
+          });
       },
       onRun: (outcome, error) => {
         onRun(outcome);
@@ -42,4 +62,9 @@ export function logCompaction(
       },
     },
   };
+}
+
+/** Whether a key of this log may also have records in other partitions. */
+function maySpreadKeys({ partition }: CatalogLog): boolean {
+  return partition !== undefined && partition.count > 1 && keyPlacementOf(partition).state !== 'hash';
 }

@@ -13,6 +13,7 @@ import type { Relief } from '../space/admission.js';
 import type { Usage } from '../space/disk-budget.js';
 import type { Reliever, ReplicaSpace } from '../space/replica-space.js';
 import { RunSpace } from '../space/run-space.js';
+import type { TombstoneSearch } from './needed-tombstones.js';
 import { type CompactionPolicy, Run, type RunComponents } from './run.js';
 import { Schedule, type ScheduleComponents } from './schedule.js';
 
@@ -42,6 +43,8 @@ export interface CompactionComponents {
   readonly policy: () => CompactionPolicy | undefined;
   /** Asked before a run, because a member may have an outdated policy. A rejection is a failure. */
   readonly isCurrent: (policy: CompactionPolicy) => Promise<boolean>;
+  /** Asked after `isCurrent`. Returns a search if tombstones may hide values in other logs. */
+  readonly tombstoneSearch?: () => TombstoneSearch | undefined;
   /** Not called for a run that another leader, a trim or a new policy has interrupted. */
   readonly onRun?: (outcome: 'done' | 'failed', error?: unknown) => void;
 }
@@ -119,6 +122,8 @@ export class Compactor implements Reliever {
   #abandoned: { readonly term: Term; readonly index: Index } | undefined;
   /** Size of the records that were applied since the last look at the schedule. */
   #grownBytes = 0;
+  /** When other logs were last searched for the values that tombstones hide. */
+  #searchedMs = Number.NEGATIVE_INFINITY;
 
   /** @internal */
   constructor(
@@ -311,8 +316,16 @@ export class Compactor implements Reliever {
     const occasion = this.#isRequested ? this.#schedule.requested() : (this.#schedule.urgent() ?? regular);
     if (occasion === undefined || !this.#schedule.isPossible(occasion.boundary)) throw new Interrupted();
     if (occasion !== regular) this.#schedule.seen();
+    const search = node.tombstoneSearch?.();
+    // A search may read all other partitions, which is too much for each run of a busy log.
+    const isTooSoon = clock.monotonicMs() - this.#searchedMs < Math.min(policy.tombstoneMs, this.#settings.everyMs);
+    const keepsTombstones = search !== undefined && isTooSoon && occasion.reason !== 'request';
+    const searchTombstones: TombstoneSearch = (tombstones, ended) => {
+      this.#searchedMs = clock.monotonicMs();
+      return search!(tombstones, ended);
+    };
     attempt.run = new Run(
-      { ...this.#settings, policy, occasion },
+      { ...this.#settings, policy, occasion, keepsTombstones },
       {
         log,
         state,
@@ -324,6 +337,7 @@ export class Compactor implements Reliever {
         signal,
         count,
         disks: this.#disks,
+        searchTombstones: search && searchTombstones,
         isPolicyUnchanged: () => isDeepStrictEqual(node.policy(), policy),
       },
     );

@@ -11,10 +11,11 @@ import { fieldsOf, type History } from '../state/history.js';
 import type { LogState } from '../state/log-state.js';
 import { KeyTable, shardCount } from './key-table.js';
 import { markedBefore, neededMarks } from './marks.js';
+import { NeededTombstones, type TombstoneSearch } from './needed-tombstones.js';
 import { Passes } from './passes.js';
 import { type Piece, piecesOf, type Step, stepsFrom } from './pieces.js';
 import type { Occasion } from './schedule.js';
-import { Survivors } from './survivors.js';
+import { type SurvivalRules, Survivors } from './survivors.js';
 import { copyBytesOf, gainBytesOf } from './tally.js';
 
 /** How long a compacted log keeps records at least. */
@@ -28,6 +29,8 @@ export interface CompactionPolicy {
 export interface RunSettings {
   readonly policy: CompactionPolicy;
   readonly occasion: Occasion;
+  /** Whether this run leaves expired tombstones to a later one. */
+  readonly keepsTombstones: boolean;
   readonly keyBytesMax: number;
   readonly entryBytes: number;
   readonly batchBytesMax: number;
@@ -45,6 +48,8 @@ export interface RunComponents extends Turn {
   readonly nowMs: () => number;
   readonly disks: Pick<RunSpace, 'claim' | 'release' | 'canTake' | 'isCritical' | 'leftOut'>;
   readonly isPolicyUnchanged: () => boolean;
+  /** Without it, a tombstone expires by its age alone. */
+  readonly searchTombstones?: TombstoneSearch | undefined;
 }
 
 const overloadedPauseMs = 100;
@@ -75,7 +80,8 @@ export class Run {
   readonly #beganMs: number;
   /** Marks up to this time have expired. */
   readonly #expiredMs: number;
-  readonly #survivors: Survivors;
+  readonly #rules: SurvivalRules;
+  #survivors: Survivors;
   readonly #passes: Passes;
   readonly #pieces: readonly Piece[];
   /** The size of each piece on the disk. */
@@ -101,14 +107,15 @@ export class Run {
     this.#beganMs = clock.monotonicMs();
     this.#expiredMs = nowMs - tombstoneMs;
     const marks = history?.marks ?? [];
-    this.#survivors = new Survivors({
+    this.#rules = {
       firstOffset,
       endOffset: boundary.nextOffset,
       youngAfterMs: minAgeMs > 0 ? nowMs - minAgeMs : Number.POSITIVE_INFINITY,
-      expiredBefore: markedBefore(marks, this.#expiredMs),
+      expiredBefore: settings.keepsTombstones ? 0 : markedBefore(marks, this.#expiredMs),
       markedBefore: marks.at(-1)?.offset ?? 0,
       pins: pinsOf(state),
-    });
+    };
+    this.#survivors = new Survivors(this.#rules);
     this.#pieces = piecesOf(state, log, boundary);
     this.#passes = new Passes(firstOffset, { ...components, requireCurrent: () => this.#requireCurrent() });
   }
@@ -131,6 +138,7 @@ export class Run {
     try {
       // A leader may apply a batch before its own disk has it.
       await this.#inTime(this.#with.log.reached(this.#boundary.index));
+      await this.#findNeededTombstones();
       await this.#scan();
       if (!this.#isWorthCopying) return false;
       this.#passes.doneBytes = 0;
@@ -173,6 +181,17 @@ export class Run {
     return this.#storedBytes.reduce((sum, storedBytes, at) => {
       return sum + gainBytesOf(this.#survivors.tallyOf(at), storedBytes);
     }, 0);
+  }
+
+  async #findNeededTombstones(): Promise<void> {
+    const { searchTombstones, signal } = this.#with;
+    const { expiredBefore } = this.#rules;
+    if (searchTombstones === undefined || expiredBefore === 0 || this.#history?.last?.tombstones === 0) return;
+    const settings = { expiredBefore, bytesMax: this.#settings.keyBytesMax };
+    const needed = new NeededTombstones(settings, (tombstones) => searchTombstones(tombstones, signal));
+    for (const piece of this.#pieces) await this.#passes.each(piece, (batch) => needed.scan(batch));
+    await needed.flush();
+    this.#survivors = new Survivors({ ...this.#rules, expiredBefore: needed.expiredBefore, needed: needed.offsets });
   }
 
   async #scan(): Promise<void> {

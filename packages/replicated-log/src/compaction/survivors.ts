@@ -33,6 +33,8 @@ export interface SurvivalRules {
   readonly youngAfterMs: number;
   /** Tombstones before this offset have expired. */
   readonly expiredBefore: number;
+  /** The offsets of those that stay nevertheless. */
+  readonly needed?: ReadonlySet<number>;
   /** Tombstones before this offset have a mark. */
   readonly markedBefore: number;
   /** The last offset of each producer. A consumer group needs the source header there. */
@@ -250,7 +252,7 @@ export class Survivors {
 
   /** The last record always stays. Otherwise readers would never reach the log's end. */
   #isExpired(offset: number): boolean {
-    return offset < this.#rules.expiredBefore && offset < this.#rules.endOffset - 1;
+    return offset < this.#rules.expiredBefore && offset < this.#rules.endOffset - 1 && !this.#rules.needed?.has(offset);
   }
 
   #isReplaced(ordinal: number): boolean {

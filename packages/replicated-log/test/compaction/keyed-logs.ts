@@ -1,4 +1,5 @@
 import { encodeBatch, isTombstone, nullHeader, type RecordInput } from '@commitlog/record';
+import type { TombstoneSearch } from '../../src/compaction/needed-tombstones.js';
 import type {
   CompactionPolicy,
   CompactionProgress,
@@ -12,6 +13,7 @@ import { Logs } from '../logs.js';
 export class KeyedLogs extends Logs {
   policy: CompactionPolicy | undefined = { minAgeMs: 0, tombstoneMs: 60_000 };
   isCurrent = async (): Promise<boolean> => true;
+  tombstoneSearch: TombstoneSearch | undefined;
   readonly runs: string[] = [];
 
   constructor(seed: string, settings: Partial<ReplicatedLogSettings> = {}) {
@@ -21,6 +23,7 @@ export class KeyedLogs extends Logs {
     this.compaction = {
       policy: () => this.policy,
       isCurrent: () => this.isCurrent(),
+      tombstoneSearch: () => this.tombstoneSearch,
       onRun: (outcome) => void this.runs.push(outcome),
     };
   }
