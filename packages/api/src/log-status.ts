@@ -12,8 +12,6 @@ export type WaitReason =
   | 'crash-search'
   | 'handover'
   | 'outage'
-  // Only workers of release 0.3.0 report this.
-  | 'last-attempts'
   | 'ancestor';
 
 const explanations: Readonly<Record<WaitReason, string>> = {
@@ -28,7 +26,6 @@ const explanations: Readonly<Record<WaitReason, string>> = {
   'letter-search': 'the consumer must first read its last dead letters',
   handover: 'some keys wait for jobs that still run in a former owner or in a replay',
   outage: 'many records have failed in a row, so new ones begin slowly until one succeeds',
-  'last-attempts': 'many records have just become dead letters, so further last attempts are slowed down',
   'crash-search': 'a record that may have ended a process runs alone',
   ancestor: 'the group must first process earlier records of its keys',
 };
