@@ -227,7 +227,7 @@ function giveWay(raft: Raft, rival: MemberId): void {
  * (canonical/raft 196).
  */
 export function handleRequestPreVote(raft: Raft, message: RequestPreVote): void {
-  // A leader of an older release does not announce that it has stepped down.
+  // A leader that campaigns has stepped down, even if its announcement has not arrived.
   if (message.from === raft.leader) doubtLeader(raft);
   const isPossible = message.term > raft.term && !raft.isLeaderAlive && isUpToDate(raft, message);
   const isGranted = isPossible && !isWritingVote(raft) && !isFirst(raft, message);

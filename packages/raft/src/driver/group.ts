@@ -154,14 +154,7 @@ export class RaftGroup {
   }
 
   /** Loads the state from disk, and restores the state machine. */
-  static async load(
-    id: string,
-    init: GroupInit,
-    given: GroupLinks | GroupLinks['send'],
-    components: GroupComponents,
-  ): Promise<RaftGroup> {
-    // The first release took only `send`.
-    const links = typeof given === 'function' ? { send: given, wakeOthers() {}, woken() {}, configured() {} } : given;
+  static async load(id: string, init: GroupInit, links: GroupLinks, components: GroupComponents): Promise<RaftGroup> {
     const { snapshotEvery: _every, trailing: _trailing, idleCheckMs: _idle, ...settings } = init;
     const stored = await components.storage.load();
     const { random, format } = components;

@@ -91,7 +91,6 @@ describe('a follower that starts from an older copy of its storage', () => {
     const { at, copy } = await copyOfReplacedLeader(rig, ['x', 'y']);
     const leader = await rig.leader();
     await append(rig, leader, ['a']);
-    // Earlier releases do not decode this field.
     rig.network.onPacket = (packet) => {
       for (const { message } of packet) Reflect.deleteProperty(message, 'hasLostEntries');
     };

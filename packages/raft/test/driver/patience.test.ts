@@ -216,7 +216,7 @@ describe('faults end the wait', () => {
     expect(await rig.msUntilReplaced(leader)).toBeLessThan(timeoutMs + failoverMs);
   });
 
-  test('a leader of an older release receives nothing, and only campaigns', async () => {
+  test("the leader's node receives nothing, and only its campaign shows that", async () => {
     const { rig, leader, node } = await busyGroup();
     rig.cut((_from, to) => to === node);
     rig.heartbeatAs = (_from, to, heartbeat) => (to === node ? null : { ...heartbeat, left: [] });
