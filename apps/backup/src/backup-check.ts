@@ -77,8 +77,8 @@ const remedies: Record<UniqueKey, string> = {
 };
 
 /**
- * Checks that no two entries share an id, a name or a directory. Earlier releases could break this
- * rule after a log was undeleted under another name.
+ * Checks that no two entries share an id, a name or a directory. A list stored by an earlier
+ * release may break this rule after a log was undeleted under another name.
  *
  * @returns a message for each conflict
  */

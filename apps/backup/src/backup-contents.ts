@@ -3,7 +3,7 @@ import { hasHyphenPart, isClassicLogName } from '@commitlog/api';
 import type { GroupLogDescription, GroupSubscription, LogDescription } from '@commitlog/client';
 import { BackupError } from './errors.js';
 
-/** What backups of earlier releases do not have. */
+/** What backups stored by earlier releases do not have. */
 type LaterSettings = Pick<
   LogDescription,
   'contentType' | 'ttlMs' | 'expireTimeMs' | 'fork' | 'deleteTimeMs' | 'deadLettersOf' | 'partition'
@@ -23,7 +23,7 @@ export interface BackedUpLog
    * them, and `directories` have the readable ones before it.
    */
   readonly unreadable?: { readonly end: number; readonly directories: readonly string[] } | undefined;
-  /** Whether a run has copied a blank. Earlier releases cannot read one. */
+  /** Whether a run has copied a blank. The list then needs version 4. */
   readonly hasBlanks?: boolean;
   /** @internal Whether transactions wrote to the log around the time of the run. */
   readonly hasTransactions?: boolean;
@@ -33,7 +33,7 @@ export interface BackedUpLog
   readonly isErased?: boolean;
   /** Directories, relative to the backup, that this compacted log no longer updates. */
   readonly earlierCopies?: readonly string[];
-  /** Where the log began. Its copy may begin earlier. Earlier releases did not store it. */
+  /** Where the log began. Its copy may begin earlier. Absent if stored by an earlier release. */
   readonly firstOffset?: number | undefined;
   /** Offset of the next record, and a term: a log without records continues there. */
   readonly nextOffset: number;
@@ -51,7 +51,7 @@ export interface BackedUpGroup {
   readonly laterCursors?: Readonly<Record<string, number>>;
   /**
    * The epoch of each cursor's last reset. With it, a restore moves the cursor to the last result
-   * of `transform`. Earlier releases did not store it.
+   * of `transform`. Absent if stored by an earlier release.
    */
   readonly resetEpochs?: Readonly<Record<string, number>>;
   /** The name of the log with the results of `transform`, by the id of each input. */
@@ -79,13 +79,13 @@ export interface BackedUpGroup {
 
 /** What a run has found in the cluster: a restore point. */
 export interface BackupContents {
-  /** When the run ended. Earlier releases did not store it. */
+  /** When the run ended. Absent if stored by an earlier release. */
   readonly timeMs?: number | undefined;
   /** Since this time, every run has kept its predecessor as a point. */
   readonly pointsSinceMs?: number | undefined;
   /** Whether the run could not read all logs and groups. */
   readonly isIncomplete?: boolean | undefined;
-  /** Absent if the command or the servers were of an earlier release. */
+  /** Absent if stored by an earlier release. */
   readonly clusterId?: string | undefined;
   readonly logs: readonly BackedUpLog[];
   readonly groups: readonly BackedUpGroup[];
@@ -97,18 +97,15 @@ export interface BackupContents {
 
 /** The content of the file. */
 export interface StoredContents extends BackupContents {
-  /** Covers all other fields. Earlier releases neither write nor read it. */
+  /** Covers all other fields. Absent if stored by an earlier release. */
   readonly checksum?: number;
   readonly version: number;
-  /**
-   * Deleted logs that forks still read. They are not in `logs`, because earlier releases would
-   * restore them as existing ones.
-   */
+  /** Deleted logs that forks still read. They are stored apart from `logs`. */
   readonly deletedLogs?: readonly BackedUpLog[];
 }
 
 export const listName = 'BACKUP.json';
-/** The list in the backup of one plain log. Earlier releases ignore it. */
+/** The list in the backup of one plain log. */
 export const onlyLogListName = 'LOG.json';
 /** The `directory` of that log, whose records are in the backup's own directory. */
 export const onlyDirectory = '.';
@@ -188,7 +185,7 @@ export function ownStartOf({ fork }: Pick<BackedUpLog, 'fork'>): number {
   return fork?.offset ?? 0;
 }
 
-/** Earlier releases refuse a later version. They would drop its settings, or not find its names. */
+/** A reader refuses an unknown version, because it would drop settings or not find names. */
 function versionFor({ name, partition, compaction, kafka, unreadable, hasBlanks }: BackedUpLog): number {
   if (unreadable !== undefined || hasBlanks) return 4;
   if (hasHyphenPart(name) || partition?.earlierPartitions !== undefined) return 3;

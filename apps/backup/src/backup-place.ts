@@ -59,7 +59,7 @@ export interface BackupPlace {
   /** @returns `undefined` unless this is the backup of a cluster */
   contents(): Promise<FoundContents | undefined>;
   /**
-   * The list in the backup of one plain log. Earlier releases wrote none.
+   * The list in the backup of one plain log. A backup stored by an earlier release has none.
    *
    * @throws BackupError `wrong-file` if it is damaged
    */

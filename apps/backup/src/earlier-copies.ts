@@ -26,7 +26,8 @@ export async function withEarlierCopies(
   // A log keeps its creation time when it is restored, or becomes compacted.
   const createTimes = new Set(logs.filter(isCompacted).map(({ createTimeMs }) => createTimeMs));
   const earlier = before.filter((log) => isCompacted(log) || createTimes.has(log.createTimeMs));
-  // Earlier releases have no `earlierCopies`, but keep the list when a restored log starts again.
+  // A backup stored by an earlier release has no `earlierCopies`, but has kept the list from when a
+  // restored log started again.
   for (const name of await place.keptNames()) {
     if (timeOfKeptName(name) >= pointsSinceMs) continue;
     const kept = await place.keptContents(name).catch((error: unknown) => {

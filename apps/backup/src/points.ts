@@ -12,7 +12,7 @@ import { timeText } from './words.js';
 export interface Point {
   /** The name of its file. */
   readonly name: string;
-  /** When its run ended. Unknown for the last run of an earlier release. */
+  /** When its run ended. Unknown for the last point stored by an earlier release. */
   readonly timeMs: number | undefined;
   /** @throws BackupError `wrong-file` if it is damaged or missing, `unreadable-file` */
   readonly read: () => Promise<BackupContents>;

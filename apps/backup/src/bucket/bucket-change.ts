@@ -48,7 +48,7 @@ export class BucketChange implements BackupChange {
   #newest: BucketList;
   #progressAtMs: number;
 
-  /** A list of an earlier release, or the substitute for a lost one, gets its pages here. */
+  /** A list stored by an earlier release, or the substitute for a lost one, gets its pages here. */
   static async create({ base, ...options }: ChangeInit, backup: BackupBucket): Promise<BucketChange> {
     const copies = { ...base.copies };
     // A copy and its progress show by their keys what they share.

@@ -46,8 +46,8 @@ export interface CopyObject extends StoredObject {
 export const emptyList: BucketList = { number: 0, run: '', copies: {}, progress: {}, kept: {}, setAside: {} };
 
 /**
- * Earlier releases must refuse a list with pages or blanks. They would delete the objects of a
- * page, and report an object with a blank as damaged.
+ * A list with pages or blanks is `extended`. A reader that knows only `plain` must refuse it: it
+ * would delete the objects of a page, and report an object with a blank as damaged.
  */
 const versions = { plain: 1, extended: 2 } as const;
 

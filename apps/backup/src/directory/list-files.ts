@@ -6,7 +6,7 @@ import type { BackupComponents } from '../components.js';
 import { BackupError } from '../errors.js';
 import { makeDirectory, unreadable, unwritable } from '../files.js';
 
-/** Replaces a damaged list. It may be older, because earlier releases do not update it. */
+/** Replaces a damaged list. It may be older than a list stored by an earlier release. */
 const copyName = `${listName}.copy`;
 const fileBytesMax = 256 * 1024 * 1024;
 

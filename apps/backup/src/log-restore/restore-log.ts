@@ -43,7 +43,9 @@ export interface RestoredLog {
   readonly logs: readonly { readonly name: string; readonly firstOffset: number; readonly endOffset: number }[];
   /** The groups whose cursors were restored. */
   readonly groups: readonly string[];
-  /** The time of the restore point, in ms since 1970. Backups of earlier releases have none. */
+  /**
+   * The time of the restore point, in ms since 1970. Backups stored by earlier releases have none.
+   */
   readonly pointTimeMs: number | undefined;
 }
 

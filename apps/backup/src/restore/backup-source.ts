@@ -176,7 +176,7 @@ function warningsOf({ point, contents, entries }: Part, selection: Selection): r
   return warnings;
 }
 
-/** Of the runs of earlier releases, only the blanks of aborted transactions tell. */
+/** In points stored by earlier releases, only the blanks of aborted transactions tell. */
 function hadTransactions({ hasTransactions, hasBlanks }: BackedUpLog): boolean {
   return hasTransactions === true || hasBlanks === true;
 }

@@ -82,7 +82,7 @@ function partitionOf(
 
 function streamOf(log: BackedUpLog): Pick<ListedLog, 'stream'> {
   const { contentType, ttlMs, expireTimeMs: expiresAtMs, deleteTimeMs: forksOnlyMs, fork } = log;
-  // Backups of earlier releases have no types.
+  // Backups stored by earlier releases have no types.
   if (contentType === undefined) return {};
   return {
     stream: {

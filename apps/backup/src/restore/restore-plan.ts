@@ -90,7 +90,7 @@ export async function planRestore(source: RestoreSource, options: Options): Prom
     const settings = { ...log.settings, ...(compaction && { compaction }) };
     if (records !== undefined) others.push({ ...log, settings, ...records });
   }
-  // Earlier releases did not store the end of a fully trimmed log in its backup, and a restore at 0
+  // A backup stored by an earlier release lacks the end of a fully trimmed log, and a restore at 0
   // would use its offsets again.
   const hasNothing = emptyAt.nextOffset === 0 && others.length === 0 && (source.isOneLog || source.nodes > 0);
   return {

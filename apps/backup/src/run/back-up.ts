@@ -96,7 +96,7 @@ async function update(place: BackupPlace, client: Commitlog, options: RunOptions
   return { kind: 'cluster', ...(await place.change(work, { isOneLog: false, repairs: options.repairs })) };
 }
 
-/** Earlier releases have not stored the name. */
+/** A backup stored by an earlier release lacks the name. */
 async function onlyLogOf(place: BackupPlace): Promise<string> {
   const contents = await place.onlyLogContents().catch(damageOf);
   return (contents instanceof BackupError ? undefined : contents?.only) ?? 'default';

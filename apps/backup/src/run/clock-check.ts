@@ -9,7 +9,7 @@ const toleranceMs = 60_000;
 /**
  * How far this machine's clock is ahead of the cluster's.
  *
- * @returns 0 if they agree, or if the server is of an earlier release and does not tell its time
+ * @returns 0 if they agree, or if the server does not tell its time
  */
 export async function clockErrorOf(client: Commitlog, clock: Clock): Promise<number> {
   const askedMs = clock.wallMs();

@@ -306,7 +306,7 @@ async function deniedOf<T extends { readonly name: string }>(
   for (const earlier of before.filter(({ name }) => !names.has(name))) {
     await use(earlier).catch((error: CommitlogError) => {
       if (error.code === 'PERMISSION_DENIED') denied.push({ name: earlier.name, error, earlier });
-      else if (!['LOG_NOT_FOUND', 'GROUP_NOT_FOUND', 'UNSUPPORTED'].includes(error.code)) throw error;
+      else if (!['LOG_NOT_FOUND', 'GROUP_NOT_FOUND'].includes(error.code)) throw error;
     });
   }
   return denied;
@@ -350,25 +350,13 @@ async function groupsAndLogsOf(
 async function logsOf(client: Commitlog): Promise<readonly LogDescription[]> {
   // By id, because a log that is renamed between two pages of the list is on both.
   const found = new Map<string, LogDescription>();
-  try {
-    // Forks need the first records of other logs, also of deleted ones.
-    for await (const log of client.logs.list({ forkSources: true })) found.set(log.id, log);
-  } catch (error) {
-    if ((error as CommitlogError).code !== 'UNSUPPORTED') throw error;
-    // A cluster of an earlier release has no other log.
-    const settings = { replicas: 3, retention: {}, createTimeMs: 0, contentType: 'application/octet-stream' };
-    return [{ name: 'default', id: 'default', state: 'active', ...settings }];
-  }
+  // Forks need the first records of other logs, also of deleted ones.
+  for await (const log of client.logs.list({ forkSources: true })) found.set(log.id, log);
   return [...found.values()].sort((one, other) => Number(other.name === 'default') - Number(one.name === 'default'));
 }
 
 async function hiddenOf({ logs, groups }: Commitlog): Promise<ClusterUpdate['hidden']> {
-  // A cluster of the first release has neither.
-  const orNone = (error: CommitlogError): false => {
-    if (error.code !== 'UNSUPPORTED') throw error;
-    return false;
-  };
-  return { logs: await logs.hasHidden().catch(orNone), groups: await groups.hasHidden().catch(orNone) };
+  return { logs: await logs.hasHidden(), groups: await groups.hasHidden() };
 }
 
 async function partitionedLogsOf({ logs }: Commitlog): Promise<readonly LogDescription[]> {

@@ -6,7 +6,7 @@ import { BrokenOff } from './backup-log.js';
 /**
  * Learns about a log from a read. Listing or describing it would need a majority of the catalog.
  *
- * @returns no id for `default`, and from a server of an earlier release
+ * @returns no id for `default`
  */
 export async function identify(
   log: LogHandle,

@@ -43,7 +43,7 @@ export async function publishPoint(
   return { timeMs, removedLogs };
 }
 
-/** Keeps the current point. One of an earlier release counts as just made. */
+/** Keeps the current point. One stored by an earlier release counts as just made. */
 async function keepPoint(contents: BackupContents, backup: OpenBackup, nowMs: number): Promise<KeptPoint> {
   const timeMs = contents.timeMs ?? (await unusedTime(nowMs - 1, backup));
   const name = keptNameAt(timeMs);

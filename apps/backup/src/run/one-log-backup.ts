@@ -24,7 +24,7 @@ export interface OneLogUpdate extends Update {
 
 interface Options extends RunOptions {
   readonly name: string;
-  /** `undefined` for `default`, and from a server of the first release. */
+  /** `undefined` for `default`. */
   readonly logId: string | undefined;
 }
 

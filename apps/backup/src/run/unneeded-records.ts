@@ -22,14 +22,15 @@ const trimmedMax = 4;
 export async function removeUnneededRecords(place: BackupPlace, options: Options): Promise<void> {
   const work = async (change: BackupChange): Promise<void> => {
     const current = await currentContents(place);
-    // Until then, the backup may have recent records without a point, as from an earlier release.
+    // Until then, the backup may have recent records without a point, stored by an earlier release.
     if (current?.pointsSinceMs === undefined || current.pointsSinceMs > place.clock.wallMs() - options.keepWithinMs)
       return;
     const needed = await neededOffsets(place, current, options);
     if (needed === undefined) return;
     const copies = (await directoriesIn(place)).filter(isCopyDirectory).map(copyNamed);
     const neededLogs = new Set(Array.from(needed.keys(), logOf));
-    // No point may have named such a log, for example after an earlier release or an interruption.
+    // No point may have named such a log, for example if it was stored by an earlier release or an
+    // interrupted run.
     const isLast = (copy: string): boolean => !neededLogs.has(logOf(copy));
     const unneeded = copies.filter((copy) => !needed.has(copy));
     const [title, advice] = ['this run removes these copies', 'No remaining restore point uses them.'];
