@@ -57,7 +57,7 @@ const idPattern = /^[\w-]{1,64}$/;
  * `admin`, and a description any permission. The catalog checks the values. Throws ApiError.
  *
  * `update` and `remove` take a log of any kind. The other methods refuse the name of a partitioned
- * log, as released clients expect.
+ * log.
  */
 export class LogAdministration {
   readonly #with: LogAdministrationComponents;

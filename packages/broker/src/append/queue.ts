@@ -74,7 +74,7 @@ interface Sent {
   readonly appender: Appender | undefined;
   paced: PacedBatch | undefined;
   failure?: Obstacle | { readonly error: unknown };
-  /** A later append was stored. That takes a leader of an earlier release, which has no chains. */
+  /** A later append was stored. That takes a leader that ignores the chain. */
   isOvertaken?: boolean;
 }
 

@@ -9,7 +9,7 @@ export interface LogTraits {
    * clients get neither an id nor a revision for it.
    */
   readonly fixed?: CatalogLog;
-  /** Whether released SDKs choose the node themselves, and expect `NOT_LEADER` from the others. */
+  /** Whether clients choose the node themselves, and expect `NOT_LEADER` from the others. */
   readonly isRoutedByClients: boolean;
 }
 

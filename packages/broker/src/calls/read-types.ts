@@ -70,7 +70,7 @@ export interface Slice {
   readonly trimmedOffset?: number | undefined;
   /** @internal Transactions have written to the log recently. */
   readonly hasTransactions?: boolean | undefined;
-  /** Pass it in `from` to the call that continues. Absent from nodes of earlier releases. */
+  /** Pass it in `from` to the call that continues. */
   readonly lineage?: string | undefined;
   /** Whether the log was closed, and ends here. */
   readonly isClosed?: boolean | undefined;

@@ -18,7 +18,7 @@ export type Traffic =
 const policies: Readonly<Record<Traffic, Policy>> = {
   // The acknowledgement waits. The SDK gives an append up after 10 s without one.
   grpcAppend: { kind: 'append', pauseMsMax: 5000, isAhead: false },
-  // The response waits. SDKs of earlier releases try another node after 3.3 s without one.
+  // The response waits. The client is not told, and may take a long silence for a failure.
   grpcRead: { kind: 'read', pauseMsMax: 3000, isAhead: true },
   // The client is told, and waits. A raised quota applies after the pause.
   announcedRead: { kind: 'read', pauseMsMax: 20_000, isAhead: true },

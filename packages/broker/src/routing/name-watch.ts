@@ -49,7 +49,7 @@ export class NameWatch {
    */
   async confirm(log: CatalogLog, replica: ServedLog, hasForksOnly: boolean): Promise<void> {
     const { id, name } = log;
-    // A read that was passed on finds such a log, because earlier releases read sources that way.
+    // A read that was passed on finds such a log even if it has not asked for one.
     if (isForksOnly(log) && log.sealRevision !== undefined && !hasForksOnly) throw lostName(name);
     if (isSealed(log, replica.metadata)) await this.catchUp(name);
     else if (!mayLackSeal(log, replica)) return;

@@ -19,7 +19,7 @@ const movingSinceMs = new WeakMap<ServedLog, number>();
 
 /**
  * Waits while a log moves out of a shared group, or elects its first leader. Every append does so,
- * with any policy: a node of an earlier release may have passed it on, and would not hold it.
+ * with any policy.
  *
  * @returns where the log is then. If it has not settled in time, its replica refuses the append
  */

@@ -12,7 +12,7 @@ import { brokerWith, caller } from '../test-broker.js';
 
 let nodes: LogNodes;
 let log: CatalogLog;
-/** Whether nodes ignore `needs_previous`, as those of earlier releases do. */
+/** Whether nodes ignore `needs_previous`. */
 let areOld: boolean;
 /** The longest wait for each reason. Without its event, a wait takes a second. */
 let longestMs: Record<string, number>;
@@ -260,7 +260,7 @@ it('refuses all held batches after 20 s, before the deadline, or when they are g
   expect(await Promise.all(ended)).toEqual([20, 4, 2].map((seconds) => ['NO_LEADER', 'NO_LEADER', seconds]));
 });
 
-it('never sends a batch again behind a later one that an earlier release has appended', async () => {
+it('never sends a batch again behind a later one that the leader has appended', async () => {
   await start();
   areOld = true;
   const session = await sessionOn('follower');
