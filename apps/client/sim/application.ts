@@ -60,7 +60,7 @@ export class Application {
     };
     const { random, plan, isHealed } = world;
     const differs = (): boolean => plan.otherFormatRate > 0 && !isHealed && random.chance(plan.otherFormatRate);
-    this.process.isEarlierRelease = differs();
+    this.process.namesNoFormat = differs();
     const concurrency = differs() ? random.pick([1, 5, 'key', { by: 'record' }] as const) : plan.concurrency;
     this.#order = promisedOrderOf(concurrency);
     const settings = Array.from({ length: plan.membersPerProcess }, () => this.#settingsOf(concurrency));

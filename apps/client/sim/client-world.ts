@@ -51,7 +51,7 @@ export class ClientWorld implements GroupWorld {
     const { world, history, coordinators } = this.#with;
     const sentMs = world.nowMs;
     for (const member of request.members) {
-      if (this.#process.isEarlierRelease) member.progressFormat = undefined;
+      if (this.#process.namesNoFormat) member.progressFormat = undefined;
       history.sent(member);
     }
     const connection = this.#process.isForwarded ? undefined : this.#process.connection;

@@ -13,8 +13,8 @@ export class SimulatedProcess {
   isDead = false;
   /** Whether another node passes its calls on to the coordinator. */
   isForwarded = false;
-  /** Whether its members name no format of progress, as those of earlier releases. */
-  isEarlierRelease = false;
+  /** Whether its members name no format of progress, like those of a `for await` loop. */
+  namesNoFormat = false;
   /** Its connection to the coordinator, as the coordinator sees it. */
   connection: { closedMs: number | undefined } = { closedMs: undefined };
   readonly #world: World;

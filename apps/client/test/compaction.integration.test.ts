@@ -103,7 +103,7 @@ test('a table and a transform continue while their logs become compacted', async
   await expect.poll(() => table.get('a'), patiently).toBe('3');
 });
 
-test('each result of the type Output has a value, as released programs expect', () => {
+test('each result of the type Output has a value', () => {
   const valuesOf = (output: Output<string>) => [output ?? []].flat().map(({ value }) => value);
   expect(valuesOf({ value: 'a' }) satisfies string[]).toEqual(['a']);
 });

@@ -22,9 +22,7 @@ export interface Cluster {
 export interface ClusterAnswer {
   readonly term: number;
   readonly servers: readonly ClusterServer[];
-  /**
-   * The largest batch that the cluster accepts, in bytes. Default: the limit of the first release.
-   */
+  /** The largest batch that the cluster accepts, in bytes. Default: 1 MiB. */
   readonly batchBytesMax?: number | undefined;
   /** Whether the cluster stores compressed batches. Default: false. */
   readonly acceptsLz4?: boolean | undefined;

@@ -57,7 +57,7 @@ test.each(['default', 'orders'])('%s stores compressed records, and every client
   expect(found).toEqual(values.slice(7));
   for (const server of [0, 1, 2]) {
     expect(sizeOf((await responsesOf(server, name, true)).flat())).toBeLessThan(200_000);
-    // A client of an earlier release, which receives at most 2 MiB at a time.
+    // A client that takes no compression, and may receive only small messages.
     const plain = await responsesOf(server, name);
     expect(plain.flat().some((batch) => isCompressed(batch))).toBe(false);
     expect(Math.max(...plain.map(sizeOf))).toBeLessThanOrEqual(2 ** 20);

@@ -76,7 +76,7 @@ describe('a failing key', () => {
     expect([world.cursors.get('jobs'), world.openReadsMax, world.openReads]).toEqual([25_000, 2, 1]);
   });
 
-  test('holds up its log after 10,000 records with a released server, and says so once', async () => {
+  test('holds up its log after 10,000 records if no progress is stored, and says so once', async () => {
     const { world, done, errors, work } = backlog(10_500, badOrOwn);
     world.progress = undefined;
     await work(5000, { concurrency: 'key', retry: minute }, failBad);

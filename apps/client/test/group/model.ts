@@ -33,7 +33,7 @@ export class ModelWorld implements GroupWorld {
   owner: string | undefined;
   /** The cursors that were saved. */
   readonly cursors = new Map<string, number>();
-  /** The progress that was saved. `undefined`: the cluster runs an earlier release. */
+  /** The progress that was saved. `undefined`: the cluster stores none. */
   progress: Map<string, groupsV1.StoredProgress> | undefined;
   /** The requests of the consumer, oldest first. */
   readonly requests: groupsV1.GroupMember[] = [];

@@ -14,7 +14,7 @@ import {
 let cluster: TestCluster;
 let client: Commitlog<string>;
 const patience = { timeout: 60_000 };
-/** Groups whose members act as those of an earlier release, or never save a cursor. */
+/** Groups whose members take no replays, or never save a cursor. */
 const [withoutReplays, forgetful] = [new Set<string>(), new Set<string>()];
 
 beforeAll(async () => {

@@ -263,7 +263,7 @@ test('its creation fails next to a plain log with the name, and creates nothing'
   await expect(client.logs.create('plain', { partitions: 2 })).rejects.toMatchObject({ code: 'LOG_EXISTS' });
   await expect(client.partitioned('plain', 2)).rejects.toMatchObject({ code: 'LOG_EXISTS' });
   expect(await all(client.logs.list({ prefix: 'plain/' }))).toEqual([]);
-  // Earlier releases have created such logs.
+  // Such logs were stored by earlier releases.
   for (const log of ['plain/0', 'plain/1']) await client.logs.create(log);
   expect((await client.partitioned('plain', 2)).partitions).toHaveLength(2);
   await expect(client.logs.create('plain', { partitions: 2 })).rejects.toThrow('ordinary logs');

@@ -12,15 +12,15 @@ import { SeededRandom, VirtualClock } from '../append/network.js';
 const all = ['a', 'b', 'c'];
 
 /** Follows a log on three servers, which have the names of their zones. The leader is `a`. */
-function following(zoneName: string, { connected = all, prefersLeader = false, earlierAnswers = 0 } = {}) {
+function following(zoneName: string, { connected = all, prefersLeader = false, zonelessAnswers = 0 } = {}) {
   const clock = new VirtualClock();
-  const state = { behind: '', failing: [] as string[], earlierAnswers, asked: 0, opened: 0, warnings: [] as string[] };
+  const state = { behind: '', failing: [] as string[], zonelessAnswers, asked: 0, opened: 0, warnings: [] as string[] };
   const ask = async (): Promise<logV1.GetServersResponse> => {
     state.asked += 1;
-    const isEarlier = state.earlierAnswers-- > 0;
+    const isZoneless = state.zonelessAnswers-- > 0;
     const servers = all.map((id) => ({
       ...{ id, rpcAddr: id, isLeader: id === 'a' },
-      ...(!isEarlier && { zone: id, isInSync: id !== state.behind }),
+      ...(!isZoneless && { zone: id, isInSync: id !== state.behind }),
     }));
     return { term: 1n, servers };
   };
@@ -149,10 +149,10 @@ test('a read uses another zone while there is no connection to its own', async (
   expect(await senderAfter(5000)).toBe('b');
 });
 
-test('the answers of an earlier release change nothing', async () => {
-  const { state, senderAfter } = following('a', { earlierAnswers: 2 });
+test('answers without zones change nothing', async () => {
+  const { state, senderAfter } = following('a', { zonelessAnswers: 2 });
   expect(await senderAfter(1)).toBe('a');
-  state.earlierAnswers = 100;
+  state.zonelessAnswers = 100;
   expect([await senderAfter(20_000), state.opened, state.warnings]).toEqual(['a', 1, []]);
 });
 
