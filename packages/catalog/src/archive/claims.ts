@@ -27,7 +27,7 @@ export interface ClaimsRecord {
   readonly cleanSince: number;
   /** The address of a foreign claim, if the last round has seen any. */
   readonly foreign?: string | undefined;
-  /** Earlier releases keep this field, but do not update it. */
+  /** Absent or outdated in a record stored by an earlier release. */
   readonly addresses?: NodeAddresses | undefined;
 }
 

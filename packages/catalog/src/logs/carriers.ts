@@ -43,7 +43,10 @@ export function carrierKindOf({ settings: { retention }, stream }: CatalogLog): 
   return retention.maxBytes === undefined ? 'lasting' : 'capped';
 }
 
-/** Earlier releases use `carrier-1` and so on. Those mix all kinds, so they get no new logs. */
+/**
+ * Carriers stored by earlier releases are `carrier-1` and so on. Those mix all kinds, so they get
+ * no new logs.
+ */
 export function carrierIdOf({ kind, place, sequence }: CarrierSlot): string {
   return `carrier-${place + 1}-${kind}-${sequence + 1}`;
 }

@@ -174,7 +174,7 @@ function typeOf({ stream }: CatalogLog): Pick<CatalogLog, 'stream'> {
   return stream === undefined ? {} : { stream: { contentType: stream.contentType } };
 }
 
-/** Earlier releases have created dead-letter logs without a content type. */
+/** Dead-letter logs stored by earlier releases have no content type. */
 function withType({ log, revision }: StoredEntry, source: CatalogLog): Plan<CatalogLog> {
   if (log.stream !== undefined || source.stream === undefined) return { result: log };
   const result = { ...log, ...typeOf(source) };
@@ -183,7 +183,7 @@ function withType({ log, revision }: StoredEntry, source: CatalogLog): Plan<Cata
 
 /** `orders.dead`, and then names with a part of the source's id: `orders.1a2b3c4d.dead`. */
 export function namesFor({ id, name }: CatalogLog): string[] {
-  // Older nodes and clients that can name the source must be able to name its dead letters.
+  // Clients that can name the source must be able to name its dead letters.
   const fits = isClassicLogName(name) ? isClassicLogName : isLogName;
   const others = Array.from({ length: namesMax - 1 }, (_, at) => {
     const end = lettersNameOf(`.${id.slice(0, 8)}${at === 0 ? '' : `-${at + 1}`}`);

@@ -279,7 +279,7 @@ export async function findStored(
 /** The dead-letter logs of a log in this node's copy, including deleted ones. */
 export async function readDeadLetterLogs(store: SystemStore, source: CatalogLog): Promise<readonly StoredEntry[]> {
   const ids = new Set(source.deadLetterLogs);
-  // Earlier releases have linked them only by this name.
+  // Those stored by earlier releases are linked only by this name.
   const named = await findStored(store, lettersNameOf(source.name), { isCurrent: false });
   if (named?.log.deadLettersOf === source.id) ids.add(named.log.id);
   const found = await Promise.all([...ids].map((id) => readEntry(store, id, { isCurrent: false })));

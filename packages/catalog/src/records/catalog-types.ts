@@ -313,7 +313,7 @@ export interface WantedGrowth {
 }
 
 export interface OpenedPartitions {
-  /** Absent if the partitions are ordinary logs, as in earlier releases. Their hash is `crc32`. */
+  /** Absent for ordinary logs stored by earlier releases as partitions. Their hash is `crc32`. */
   readonly partitioned?: PartitionedLog;
   readonly logs: readonly CatalogLog[];
 }

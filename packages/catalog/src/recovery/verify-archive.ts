@@ -79,7 +79,7 @@ async function readObjects(ask: Ask, components: VerifyArchiveComponents): Promi
     end ??= archived?.endOffset;
     offset = Math.max(offset, archived?.startOffset ?? 0);
     if (problem !== '') return findings(problem);
-    if (archived === undefined) return findings('the node runs an earlier release');
+    if (archived === undefined) return findings('the node did not say what is archived');
     if (object === undefined) break;
     const { startOffset, endOffset, bytes, damaged: url, message } = object;
     if (url === '') intactRecords += endOffset - startOffset;

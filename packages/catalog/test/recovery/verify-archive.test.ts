@@ -31,7 +31,7 @@ it('reports an outage as unread records, and not as damage', async () => {
   });
 });
 
-it('reports a node that only lists the objects', async () => {
+it('reports an answer without the archived offsets', async () => {
   const { omissions } = await verify(() => ({ archived: undefined, object: undefined }));
-  expect(omissions).toMatchObject([{ reason: expect.stringContaining('earlier release') }]);
+  expect(omissions).toMatchObject([{ reason: expect.stringContaining('what is archived') }]);
 });
