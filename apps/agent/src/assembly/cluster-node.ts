@@ -287,8 +287,8 @@ export class ClusterNode implements ClientServices {
   }
 
   /**
-   * Asks another node for its view of the cluster, for a client of this one. A node of an earlier
-   * release refuses that. Then this node answers, under its own id.
+   * Asks another node for its view of the cluster, for a client of this one. If that node denies
+   * the client permission, this node answers, under its own id.
    */
   async statusOf(node: string, context: CallContext): Promise<adminV1.GetClusterStatusResponse> {
     const call = { node, service: adminV1.AdminServiceDefinition, onBehalfOf: context };

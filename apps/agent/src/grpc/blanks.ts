@@ -12,8 +12,8 @@ import {
 } from '@commitlog/record';
 
 /*
- * Clients of earlier releases know no transactions. They would report a blank as damaged data, and
- * the wait for an open transaction as a server that hangs.
+ * Clients without `accepts_blanks` know no transactions. They would report a blank as damaged data,
+ * and the wait for an open transaction as a server that hangs.
  */
 
 type Request = Pick<logV1.ReadRequest, 'log' | 'follow' | 'acceptsBlanks' | 'acceptsGaps' | 'forkSource' | 'withStubs'>;

@@ -68,7 +68,7 @@ export class LogSizes {
       const call = { node, service: inspectionV1.InspectionServiceDefinition, timeoutMs };
       return (await askNode(call, forwarding, (client, settings) => client.getLogSizes({ logIds }, settings))).sizes;
     } catch (error) {
-      // The node is out of reach, or runs an earlier release.
+      // The node is out of reach.
       if (error instanceof ApiError) return [];
       throw error;
     }

@@ -65,7 +65,7 @@ export function* backgroundAlarms(work: BackgroundWork): Generator<Alarm, void, 
   }
   if ([...work.groups()].some(([, { hasShedProducers }]) => hasShedProducers)) {
     const message =
-      'Its small logs have too many producers that never expire, so it has forgotten the oldest in the last 24 hours. Upgrade clients with an SDK up to 0.2.0, and reuse the names and ids of producers.';
+      'Its small logs have too many producers that never expire, so it has forgotten the oldest in the last 24 hours. Reuse the names and ids of producers.';
     yield { kind: 'producers-forgotten', message, isWarning: true };
   }
 }

@@ -47,7 +47,7 @@ it('asks each node once for the others, and does not wait for one that it does n
   expect(asked).toEqual(['n2: b,c', 'n3: b,c', 'n4: b,c']);
 });
 
-it('leaves out logs whose nodes are down or run an earlier release', async () => {
-  const sizes = sizesOn({}, { n2: 'UNAVAILABLE', n3: 'UNIMPLEMENTED', n4: { b: 6 } });
+it('leaves out logs whose nodes are down', async () => {
+  const sizes = sizesOn({}, { n2: 'UNAVAILABLE', n3: 'UNAVAILABLE', n4: { b: 6 } });
   expect(await found(sizes, 'a', 'b')).toEqual({ b: 6 });
 });

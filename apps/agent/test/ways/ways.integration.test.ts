@@ -54,7 +54,7 @@ const table = {
 const differences: { ways: Way[]; kinds: Kind[]; roles?: Role[]; result: string; because: string }[] = [
   {
     ...{ ways: ['Append', 'AppendMany'], kinds: ['default'], roles: ['follower'], result: 'NOT_LEADER' },
-    because: 'released SDKs find the leader of this log by the refusal',
+    because: 'clients find the leader of this log by the refusal',
   },
   {
     ...{ ways: ['dead letters'], kinds: ['closed'], result: 'appended' },
