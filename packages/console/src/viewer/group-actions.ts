@@ -63,7 +63,7 @@ export function replayGroup(group: string): Action {
     subject: group,
     label: 'Replay',
     warning: async () =>
-      `Each dead letter will be redelivered to ${group} once. If its workers run an older release, the records are appended to their source logs instead, so other groups also receive them again.`,
+      `Each dead letter will be redelivered to ${group} once. If it is read with a cursor, the records are appended to their source logs instead, so other groups also receive them again.`,
     run: async ({ parameters, server, signal, onProgress }) => {
       let replayed = 0;
       let skipped = 0;

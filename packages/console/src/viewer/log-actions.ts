@@ -100,10 +100,6 @@ export function growLog(log: string, { logId }: ShownSettings, before: number): 
   const warnings = [
     'Existing records stay in their partitions. Afterwards, you cannot reduce the partition count or enable compaction.',
     'Kafka clients have no ordering guarantee across the change. Access rules and tokens that name individual partitions do not cover the new ones.',
-    '',
-    'First upgrade programs that use SDK 0.1.0 or older. Their consumer groups keep working, but:',
-    '• their running reads and tables miss the new partitions, without an error',
-    '• their producers and transforms fail until they are restarted',
   ];
   return {
     name: 'change-log',

@@ -816,7 +816,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await choice.check();
     expect(await page.locator('dialog code').textContent()).toBe('commitlog log change o --partitions 3 --unordered');
     await page.getByRole('button', { name: 'Add…' }).click();
-    await page.getByText(/not a multiple of 2.*miss the new partitions/s).waitFor();
+    await page.getByText(/not a multiple of 2.*do not cover the new ones/s).waitFor();
     expect(log.actions.splice(0)).toEqual(['grow-log?log=o&partitions=3&unordered=true&dry-run=true&log-id=a1']);
     await page.getByRole('button', { name: 'Add', exact: true }).click();
     await page.getByText('now has 3 partitions').waitFor();
