@@ -170,7 +170,7 @@ const ways = {
   async 'Read without blanks'(node, log) {
     const responses = await all(grpcOf(node).read(logV1.ReadRequest.fromPartial({ log, acceptsGaps: true })));
     const last = responses.at(-1)!;
-    // Released clients pass a gap at the end only in such a response.
+    // Such clients pass a gap at the end only in such a response.
     expect([last.batches.length, last.compaction]).toEqual([0, expect.anything()]);
     expect(Buffer.concat(responses.map(({ batches }) => batches))).toHaveLength(2 * 72 + 3 * 7);
     return { found: responses.flatMap(valuesIn), next: Number(last.nextOffset) };

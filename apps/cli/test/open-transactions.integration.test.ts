@@ -393,7 +393,7 @@ it('a read that needs no confirmation ends before the first own record of a fork
   }
 });
 
-it('a follower of an earlier release learns the confirmed end, and then that no record is due', async () => {
+it('a follower without blanks learns the confirmed end, and then that no record is due', async () => {
   const { node } = await blockedLog('released');
   const from = { $case: 'start', value: true } as const;
   const request = { log: 'released', from, follow: true, consistency: logV1.Consistency.LINEARIZABLE };

@@ -130,11 +130,8 @@ export function clusterCommands(parent: Command, invocation: Invocation): Comman
     .addHelpText(
       'after',
       `
-A new cluster accepts 8 MiB. A cluster that the first release created accepts 1 MiB. You can raise the limit once every node runs a
-newer release.
-
-Before you raise it, update the programs that read the log. The client library of the first release receives at most 2 MiB per
-message, and other gRPC clients 4 MiB by default: they fail at a larger record. Clients use the new limit after at most 30 s.
+A new cluster accepts 8 MiB. Before you raise a lower limit, check the programs that read the log without the SDK: gRPC clients
+receive at most 4 MiB per message by default, and fail at a larger record. Clients use the new limit after at most 30 s.
 
 Example:
   commitlog cluster record-limit 8MiB`,

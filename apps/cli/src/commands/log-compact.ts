@@ -115,7 +115,7 @@ export async function confirmCompaction(
   world.err.write(`Compaction removes each record of "${name}" whose key has a newer one, also if a group has not read it yet.
 It may begin at once, and cannot be turned off. Earlier records without a key stay. From then on, these are refused:
   - reads and forks by the Durable Streams protocol (HTTP)
-  - reads and groups of SDKs and commands from before compaction, and gRPC's Consume and ConsumeStream
+  - gRPC's Consume and ConsumeStream, and reads without accepts_gaps
   - new records without a key, and dead letters
 `);
   if (options.yes) return;

@@ -37,10 +37,7 @@ export async function confirmGrowth(
   world.err.write(`"${name}" grows from ${before} to ${partitions} partitions. No record moves, and this cannot be undone.
 ${order}
 Access rules and tokens that name single partitions do not cover the new ones.
-Programs with this release's SDK follow the change. Upgrade those with an earlier SDK or command first:
-  - a running read or table of the whole log misses the new partitions, without an error:
-    the cluster cannot tell it from a reader of single partitions
-  - producers and transforms fail with LOG_NOT_FOUND until they are restarted
+Programs that use the SDK follow the change.
 `);
   await answerTo(warnOfWaitingLanes(groups, { name, partitions: before }, { world }));
   if (!yes) await answerTo(confirmName(name, 'log', world, 'grow'));

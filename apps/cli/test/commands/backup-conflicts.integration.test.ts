@@ -121,7 +121,7 @@ it('continues a backup of `default` without an id, then recognizes its cluster',
   await trimAfter(await backUp(undefined));
 
   expect(await backUp('a')).toMatchObject({ status: 0 });
-  // A server of an earlier release sends no id. The backup keeps the one that it has.
+  // If the server sends no id, the backup keeps the one that it has.
   expect(await backUp(undefined)).toMatchObject({ status: 0 });
   expect(await backUp('b')).toMatchObject(ofAnotherLog);
 

@@ -249,7 +249,7 @@ describe('a backup', () => {
     expect(before.map(({ headers }) => headers[3])).toEqual([null, null, null, null, null, 'true', 'true']);
 
     expect(await typed(['backup', 'backup'], { cwd: dir, environment })).toMatchObject({ status: 0, err: '' });
-    // Earlier releases restore everything in the first list.
+    // A deleted log has a list of its own.
     const { logs, deletedLogs } = await listsIn(join(dir, 'backup'));
     expect(logs.map(({ name }) => name)).not.toContain('draft');
     expect(deletedLogs).toMatchObject([{ name: 'draft' }]);

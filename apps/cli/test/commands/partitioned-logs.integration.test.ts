@@ -77,7 +77,7 @@ it('adds partitions after a question, while produce and consume run', async () =
   for (const [flags, problem] of [
     ['--partitions 3 --yes', 'expected a multiple of 2'],
     ['--unordered', 'needs --partitions'],
-    ['--partitions 4', /misses the new partitions.*--yes/s],
+    ['--partitions 4', /cannot be undone.*--yes/s],
   ] as const) {
     expect(await run(`log change wide ${flags}`)).toMatchObject({ status: 2, err: expect.stringMatching(problem) });
   }
@@ -238,7 +238,7 @@ it('keeps a partitioned log through backup and restore, and selects it by name',
     await backUp('one'),
   ]).toEqual([0, 2, 0, 0]);
   await first.stop();
-  // Earlier releases would drop the hash, and read only version 1.
+  // Version 1 has no place for the hash.
   expect(JSON.parse(await readFile(join(dir, 'all/BACKUP.json'), 'utf8'))).toMatchObject({ version: 2 });
 
   for (const source of ['all', 'one', 'data']) {
