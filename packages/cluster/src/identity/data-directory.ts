@@ -61,7 +61,7 @@ const identity: z.ZodType<Identity> = z.object({
   nodeId: z.string().min(1),
   storageId: id,
   state: z.enum(['founding', 'joining', 'whole']),
-  // Missing in files of the first release.
+  // Missing in files stored by the first release.
   protocol: z.number().int().min(1).default(1),
   hasSystem: z.boolean().optional(),
   hasJournal: z.boolean().optional(),

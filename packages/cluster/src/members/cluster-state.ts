@@ -33,8 +33,8 @@ export interface ClusterState {
    */
   readonly protocol: number;
   /**
-   * The largest record that is accepted, in bytes: see `record-limit.ts`. Absent: the limit of the
-   * first release.
+   * The largest record that is accepted, in bytes: see `record-limit.ts`. Absent in a state
+   * stored by the first release, whose limit then applies.
    */
   readonly recordBytesMax?: number | undefined;
   /** The first voters of the group `system`. Absent until the cluster has it. */

@@ -3,7 +3,7 @@ import type { Address } from '@commitlog/runtime';
 import { addressText, isIp, parseAddress } from '../address.js';
 import { rpcAddressOf } from './roster.js';
 
-/** An address, and the node that was last seen there. Earlier releases ignore the node. */
+/** An address, and the node last seen there. One stored by an earlier release has none. */
 interface Contact extends Address {
   readonly node?: unknown;
 }

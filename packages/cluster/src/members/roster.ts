@@ -216,15 +216,15 @@ export function storageHintOf({ tags }: GossipMember, group?: NodeGroup): string
   return String((group && tags[group]) ?? tags[tagNames.storage] ?? '');
 }
 
-/** Whether a node reports a full disk. Older releases never do. */
+/** Whether a node reports a full disk. */
 export function isDiskFull(member: GossipMember | undefined): boolean {
   return member?.tags[tagNames.full] === true;
 }
 
 /**
- * The highest protocol number that a node claims to know. The first release publishes none, which
- * means 1. Returns 0 for a node that gossip has not seen.
+ * The highest protocol number that a node claims to know. Returns 0 for a node that gossip has not
+ * seen, or that claims none.
  */
 export function protocolHintOf(member: GossipMember | undefined): number {
-  return member === undefined ? 0 : Number(member.tags[tagNames.protocol] ?? 1);
+  return Number(member?.tags[tagNames.protocol] ?? 0);
 }

@@ -5,8 +5,8 @@ export interface VoterClocksComponents {
   readonly clock: Clock;
   /** The ids of the nodes that vote in the cluster. */
   readonly voters: () => readonly string[];
-  /** Asks a node for its time, in ms since 1970. A node of an earlier release tells none. */
-  readonly askTime: (node: string) => Promise<number | undefined>;
+  /** Asks a node for its time, in ms since 1970. */
+  readonly askTime: (node: string) => Promise<number>;
 }
 
 /** Clocks that differ by up to this time count as equal. */
@@ -24,8 +24,8 @@ export class VoterClocks {
   readonly corrected: Clock;
   readonly #self: string;
   readonly #with: VoterClocksComponents;
-  /** The time of each node when this one's monotonic clock was at 0, if it tells its time. */
-  readonly #originsMs: Map<string, number | undefined> = new Map();
+  /** The time of each node when this one's monotonic clock was at 0. */
+  readonly #originsMs: Map<string, number> = new Map();
   /** The same of this node, at the last answer of each node. */
   readonly #ownOriginsMs: Map<string, number> = new Map();
   readonly #askedMs: Map<string, number> = new Map();
@@ -103,8 +103,7 @@ export class VoterClocks {
   #leadMsOver(node: string): number | undefined {
     const originMs = this.#originsMs.get(node);
     if (originMs !== undefined) return Math.round(this.#originMs - originMs);
-    // An earlier release counts as agreeing, so that retention continues during an upgrade.
-    return node === this.#self || this.#originsMs.has(node) ? 0 : undefined;
+    return node === this.#self ? 0 : undefined;
   }
 
   #check(): void {
@@ -118,7 +117,7 @@ export class VoterClocks {
       askTime(node).then(
         (timeMs) => {
           this.#ownOriginsMs.set(node, this.#originMs);
-          this.#originsMs.set(node, timeMs === undefined ? undefined : timeMs - clock.monotonicMs());
+          this.#originsMs.set(node, timeMs - clock.monotonicMs());
         },
         // The node is down. Its last answer stays valid.
         () => {},

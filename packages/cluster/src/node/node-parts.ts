@@ -316,11 +316,12 @@ async function timeOf(
   target: string | undefined,
   self: peerV1.Handshake,
   dialer: Dialer,
-): Promise<number | undefined> {
+): Promise<number> {
   if (target === undefined) throw new Error(`the address of node "${node}" is unknown`);
   const { handshake, timeMs } = await identify({ target, self, timeoutMs: proveMs }, dialer);
   checkHandshake(handshake, { self, principal: { kind: 'node', cluster: '', nodeId: node } });
-  return timeMs === undefined ? undefined : Number(timeMs);
+  if (timeMs === undefined) throw new Error(`node "${node}" did not tell its time`);
+  return Number(timeMs);
 }
 
 /** Makes a handshake with a node. Rejects if its certificate belongs to another node. */

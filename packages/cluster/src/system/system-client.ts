@@ -52,8 +52,8 @@ export class SystemClient implements SystemStore {
     const { leader, isFullFollower } = this.#with;
     const own = (): Promise<KeyValue | undefined> =>
       this.#read(() => requireOpen(this.#with.store()).get(key, options), options);
-    if (options.mayAskLeader !== true || !isFullFollower?.() || leader.get === undefined) return own();
-    // The leader's release may not know this call, and this member may still be current.
+    if (options.mayAskLeader !== true || !isFullFollower?.()) return own();
+    // The leader may not answer, and this member may still be current.
     return leader.get(key, options.signal).catch(own);
   }
 

@@ -45,7 +45,7 @@ export interface SystemGroupComponents
 /**
  * This node's part in the group `system`, the key-value store of the cluster. The leader of
  * `default` names the founders in the cluster's state. Each node creates its member when it reads
- * that. Until the cluster uses protocol number 3, there is no such group.
+ * that. A cluster stored by the first release has no such group until then.
  */
 export class SystemGroup {
   /** For all parts of this node that read or write the store. */

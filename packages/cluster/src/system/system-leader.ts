@@ -22,8 +22,8 @@ export interface SystemLeader {
 
 /** The store's member on another node. Its calls fail with `not-leader` if it does not lead. */
 export interface SystemPeer extends SystemLeader {
-  /** A linearizable read. Peers that were written for release 0.3.0 lack it. */
-  get?(key: string, signal?: AbortSignal): Promise<KeyValue | undefined>;
+  /** A linearizable read. */
+  get(key: string, signal?: AbortSignal): Promise<KeyValue | undefined>;
   /** Tells the leader that clients have used these logs. */
   reportUse(logIds: readonly string[]): Promise<void>;
 }
@@ -71,8 +71,7 @@ export class CurrentSystemLeader implements SystemPeer {
 
   async get(key: string, signal?: AbortSignal): Promise<KeyValue | undefined> {
     const { member } = requireOpen(this.#with.store());
-    const missing = (): Promise<never> => Promise.reject(new KvError('unavailable', 'this peer cannot read keys'));
-    return await this.#ask(member, (leader) => leader.get?.(key, signal) ?? missing());
+    return await this.#ask(member, (leader) => leader.get(key, signal));
   }
 
   async reportUse(logIds: readonly string[]): Promise<void> {

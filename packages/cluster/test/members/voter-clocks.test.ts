@@ -9,10 +9,10 @@ const hourMs = 3_600_000;
 /** @param others how many hours each other voter is ahead of this node */
 async function started(others: (number | string)[]): Promise<{ clock: SimulatedClock; clocks: VoterClocks }> {
   const clock = new SimulatedClock();
-  const askTime = async (node: string): Promise<number | undefined> => {
+  const askTime = async (node: string): Promise<number> => {
     const other = others[Number(node)];
-    if (other === 'down') throw new Error('no answer');
-    return typeof other === 'number' ? clock.wallMs() + other * hourMs : undefined;
+    if (typeof other !== 'number') throw new Error('no answer');
+    return clock.wallMs() + other * hourMs;
   };
   const clocks = new VoterClocks({ self: 'self' }, { clock, askTime, voters: () => ['self', ...Object.keys(others)] });
   clocks.start();
@@ -24,7 +24,6 @@ test.each([
   { others: [], isTrusted: true, hours: 0, alarms: [] },
   { others: [0, -48], isTrusted: true, hours: 0, alarms: [] },
   { others: [48, 'down'], isTrusted: true, hours: 0, alarms: [] },
-  { others: ['older release', 'down'], isTrusted: true, hours: 0, alarms: [] },
   { others: ['down', 'down'], isTrusted: false, hours: 0, alarms: [] },
   { others: [-48, 'down'], isTrusted: false, hours: 0, alarms: ['clock-ahead'] },
   { others: [0, -1, -1, -1], isTrusted: false, hours: -1, alarms: ['clock-ahead'] },

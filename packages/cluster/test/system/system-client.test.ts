@@ -1,9 +1,10 @@
 import { KvError } from '@commitlog/kv';
 import { Wakeup } from '@commitlog/runtime';
 import { expect, it } from 'vitest';
-import { SystemClient } from '../../src/system/system-client.js';
-import type { SystemLeader } from '../../src/system/system-leader.js';
+import { SystemClient, type SystemClientComponents } from '../../src/system/system-client.js';
 import { TestStore } from './test-store.js';
+
+type Leader = SystemClientComponents['leader'];
 
 const put = (key: string) => ({ do: [{ kind: 'put', key, value: Buffer.from('v') }] }) as const;
 
@@ -14,10 +15,11 @@ async function clientOf(
 ) {
   const system = await TestStore.open('client', settings);
   const { member, clock } = system;
-  const leader: SystemLeader = {
+  const leader: Leader = {
+    get: (key) => member.get(key),
     openSession: () => member.openSession(),
     transact: (transaction, request) =>
-      between(() => member.transact(transaction, request)) as ReturnType<SystemLeader['transact']>,
+      between(() => member.transact(transaction, request)) as ReturnType<Leader['transact']>,
   };
   const client = new SystemClient({ store: () => member, leader, clock, wakeup: new Wakeup({ clock }) });
   return { system, client };
@@ -76,7 +78,7 @@ it('refuses a read soon if a full disk keeps its member behind', async () => {
   const { clock } = system;
   const store = () => ({ ...system.store, version: () => undefined, get: () => new Promise<never>(() => {}) });
   const components = { store, isFullFollower: () => true, clock, wakeup: new Wakeup({ clock }) };
-  const client = new SystemClient({ ...components, leader: {} as SystemLeader });
+  const client = new SystemClient({ ...components, leader: {} as Leader });
   const beganMs = clock.monotonicMs();
   await expect(system.result(client.get('a'))).rejects.toMatchObject({ code: 'unavailable' });
   expect(clock.monotonicMs() - beganMs).toBeLessThan(2000);
@@ -92,7 +94,7 @@ it('refuses further reads at once, until its member on a full disk has caught up
   });
   const store = () => ({ ...system.store, version: () => undefined, get: () => caughtUp });
   const components = { store, isFullFollower: () => true, clock, wakeup: new Wakeup({ clock }) };
-  const client = new SystemClient({ ...components, leader: {} as SystemLeader });
+  const client = new SystemClient({ ...components, leader: {} as Leader });
   await expect(system.result(client.get('a'))).rejects.toMatchObject({ code: 'unavailable' });
   const beganMs = clock.monotonicMs();
   await expect(system.result(client.get('a'))).rejects.toMatchObject({ code: 'unavailable' });
@@ -106,9 +108,8 @@ it('asks the leader if a full disk keeps its member behind, and the caller allow
   const { clock, member } = system;
   await system.result(member.transact(put('a')));
   const store = () => ({ ...system.store, version: () => undefined, get: () => new Promise<never>(() => {}) });
-  const get = (key: string) =>
-    key === 'a' ? member.get(key) : Promise.reject(new KvError('unknown', 'an old leader'));
-  const leader = { get } as unknown as SystemLeader;
+  const get = (key: string) => (key === 'a' ? member.get(key) : Promise.reject(new KvError('unknown', 'no answer')));
+  const leader = { get } as unknown as Leader;
   const client = new SystemClient({ store, isFullFollower: () => true, leader, clock, wakeup: new Wakeup({ clock }) });
   const beganMs = clock.monotonicMs();
   expect(await system.result(client.get('a', { mayAskLeader: true }))).toMatchObject({ key: 'a', modRevision: 1 });
