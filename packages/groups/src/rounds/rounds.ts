@@ -30,7 +30,6 @@ import {
   keysMaxForProgress,
   type Need,
   noRoom,
-  plainGrowth,
   valueBytes,
 } from '../state/key-limits.js';
 import { memberTimeoutMsDefault } from '../state/lease.js';
@@ -83,8 +82,8 @@ export interface Step<Answer> {
   readonly caller?: string | undefined;
   /** Whether its round begins without waiting for further requests. Default: false. */
   readonly isUrgent?: boolean;
-  /** The values that it adds, or only their sizes. Without room for them, the step fails. */
-  readonly growth?: (find: FindGroup) => Growth | readonly number[] | undefined;
+  /** The values that it adds. Without room for them, the step fails. */
+  readonly growth?: (find: FindGroup) => Growth | undefined;
   /**
    * Changes the groups at once. Returns a function that makes the answer when the changes are
    * stored.
@@ -165,7 +164,7 @@ export class Rounds {
 
   /** @throws ApiError `RESOURCE_EXHAUSTED` unless the store has room for one more cursor */
   async requireRoom(group?: Group): Promise<void> {
-    const growth = group === undefined ? plainGrowth('', [1]) : cursorGrowth(group, [1]);
+    const growth: Growth = group === undefined ? { group: '', need: 'newGroup', sizes: [1] } : cursorGrowth(group, [1]);
     if (!(await this.#hasRoom(growth))) throw noRoom(growth);
   }
 
@@ -311,8 +310,7 @@ export class Rounds {
     for (const step of steps) {
       const found = attempt(() => step.growth?.(find));
       if ('error' in found || found.value === undefined) continue;
-      const wanted = 'need' in found.value ? found.value : plainGrowth(step.groups[0] ?? '', found.value);
-      const growth = { ...wanted, sizes: wanted.sizes.filter((bytes) => bytes > 0) };
+      const growth = { ...found.value, sizes: found.value.sizes.filter((bytes) => bytes > 0) };
       if (growth.sizes.length > 0) claims.set(step, (await this.#hasRoom(growth)) ? growth : noRoom(growth));
     }
     return claims;

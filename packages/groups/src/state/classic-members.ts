@@ -83,7 +83,7 @@ export class ClassicMembers {
     this.#leader = roster.leader;
     this.#phaseBeganMs = nowMs;
     for (const member of roster.members) this.#add(member, nowMs);
-    // Earlier releases did not note the restart of a static leader.
+    // A roster stored by an earlier release does not note the restart of a static leader.
     this.#isLeaderWatching =
       roster.isLeaderWatching ??
       roster.members.some(({ id, profile }) => id === roster.leader && profile.instanceId === undefined);

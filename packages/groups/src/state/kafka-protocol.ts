@@ -142,7 +142,7 @@ export interface Roster {
   readonly protocol: string;
   /** After the restart of a static leader, this is its former id. */
   readonly leader: string;
-  /** False from that restart until the next generation. Earlier releases ignore and drop it. */
+  /** False from that restart until the next generation. Absent if stored by earlier releases. */
   readonly isLeaderWatching?: boolean | undefined;
   readonly members: readonly KafkaMember[];
 }

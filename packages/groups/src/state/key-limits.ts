@@ -43,11 +43,6 @@ export function memberGrowth({ name }: Group, bytes: number): Growth {
   return { group: name, need: 'existingGroup', sizes: [bytes] };
 }
 
-/** For released callers, which do not say what they need. They keep the limit that they had. */
-export function plainGrowth(group: string, sizes: readonly number[]): Growth {
-  return { group, need: 'newGroup', sizes };
-}
-
 export function noRoom({ group, need }: Growth): ApiError {
   const refused = need === 'newGroup' ? 'cannot be created' : 'cannot store more cursors or members';
   const message = `group "${group}" ${refused}, because the cluster has reached ${keysMax[need]} groups and cursors: find unused groups with \`commitlog group list\`, and delete them with \`commitlog group delete GROUP\``;

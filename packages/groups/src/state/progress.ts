@@ -56,7 +56,7 @@ export function handedOver(
   if (cursor < stored.cursor || cursor >= progress.front) return undefined;
   const renewed = { ...progress, epoch: stored.epoch + 1, sequence: 0 };
   if (takesNotes) return renewed;
-  // Release 0.3.0 knows one front and a limited number of lanes. It repeats what lies beyond them.
+  // An owner without notes gets one front and a limited number of lanes, and repeats the rest.
   const { front: highest, fronts = [], lanes } = decodedProgress(stored);
   const sorted = lanes.toSorted((one, other) => one.offset - other.offset);
   const front = Math.min(...fronts, sorted[lanesMax]?.offset ?? highest);
