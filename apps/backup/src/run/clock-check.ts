@@ -9,13 +9,12 @@ const toleranceMs = 60_000;
 /**
  * How far this machine's clock is ahead of the cluster's.
  *
- * @returns 0 if they agree, or if the server does not tell its time
+ * @returns 0 if they agree
  */
 export async function clockErrorOf(client: Commitlog, clock: Clock): Promise<number> {
   const askedMs = clock.wallMs();
   const clusterMs = await client.clusterTimeMs();
   const answeredMs = clock.wallMs();
-  if (clusterMs === undefined) return 0;
   const agrees = clusterMs >= askedMs - toleranceMs && clusterMs <= answeredMs + toleranceMs;
   return agrees ? 0 : answeredMs - clusterMs;
 }

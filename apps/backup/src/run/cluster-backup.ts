@@ -83,7 +83,7 @@ export async function updateBackup(
   const dir = place.name;
   const { signal, repairs } = options;
   const answerTo = <T>(request: Promise<T>): Promise<T> => untilAborted(request, signal);
-  const askClusterId = (): Promise<string | undefined> => answerTo(client.clusterId());
+  const askClusterId = (): Promise<string> => answerTo(client.clusterId());
   const clusterId = await askClusterId();
   const before = await openContents({ place, change }, clusterId, options);
   const { only } = before;
@@ -102,7 +102,7 @@ export async function updateBackup(
   }
   const entries = earlierEntries(listed, before.logs);
   const mayHaveGap = checkCluster(dir, before, { clusterId, entries }) === 'accepted';
-  const isSameCluster = clusterId !== undefined && clusterId === before.clusterId;
+  const isSameCluster = clusterId === before.clusterId;
   const isRestored = mayHaveGap && before.clusterId !== undefined && !isSameCluster;
   const owned = new Set(before.logs.flatMap(directoriesOf));
   const run = new BackupRun(
@@ -180,7 +180,7 @@ export async function updateBackup(
 /** The list of the last run. A repair replaces a damaged one. */
 async function openContents(
   { place, change }: OpenBackup,
-  clusterId: string | undefined,
+  clusterId: string,
   { repairs, only, onWarning }: RunOptions,
 ): Promise<BackupContents> {
   const dir = place.name;

@@ -47,7 +47,7 @@ export function earlierEntries(
  *
  * @throws BrokenOff
  */
-export function requireOwnBackup(dir: string, ownerId: string | undefined, clusterId: string | undefined): void {
+export function requireOwnBackup(dir: string, ownerId: string | undefined, clusterId: string): void {
   if (!isRehearsalId(clusterId) || ownerId === clusterId) return;
   const message = `this cluster was restored with --rehearsal, and ${dir} is the backup of another one: name an empty directory or prefix`;
   throw new BrokenOff('other-records', message, dir);
@@ -64,15 +64,14 @@ export function requireOwnBackup(dir: string, ownerId: string | undefined, clust
 export function checkCluster(
   dir: string,
   before: BackupContents,
-  { clusterId, entries }: Pick<BackupContents, 'clusterId'> & { readonly entries: ReadonlyMap<string, BackedUpLog> },
+  { clusterId, entries }: { readonly clusterId: string; readonly entries: ReadonlyMap<string, BackedUpLog> },
 ): 'accepted' | 'unknown' {
   if (before.clusterId === undefined || before.clusterId === clusterId) return 'accepted';
   const isNamed = ({ name }: BackedUpLog): boolean => name !== 'default';
   if ([...entries.values()].some(isNamed)) return 'accepted';
   const example = before.logs.find(isNamed);
   if (example === undefined) return 'unknown';
-  const found = clusterId ?? 'a cluster of an earlier release';
-  const message = `${dir} is the backup of the cluster ${before.clusterId}, but this is ${found}, without its logs such as "${example.name}": check the servers, or start another backup in an empty directory or prefix`;
+  const message = `${dir} is the backup of the cluster ${before.clusterId}, but this is ${clusterId}, without its logs such as "${example.name}": check the servers, or start another backup in an empty directory or prefix`;
   throw new BrokenOff('other-records', message, dir);
 }
 

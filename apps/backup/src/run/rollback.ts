@@ -24,8 +24,7 @@ export function lossesOf(
   const pairs = before.logs.map((old) => ({ old, now: byOldId.get(old.id) }));
   // A restored log gets its new id in the first run that can read it, which may be a later one.
   const restored = pairs.filter(({ old, now }) => now !== undefined && now.id !== old.id);
-  // Without a cluster id, only restored logs show that the cluster is new.
-  const isNewCluster = after.clusterId === undefined ? restored.length > 0 : after.clusterId !== before.clusterId;
+  const isNewCluster = after.clusterId !== before.clusterId;
   const logs = new Map((isNewCluster ? pairs : restored).map((pair) => [pair.old.id, pair]));
   const groups = new Map(after.groups.map((group) => [group.name, group]));
   const oldGroups = before.groups.filter(({ name }) => isNewCluster || groups.has(name));

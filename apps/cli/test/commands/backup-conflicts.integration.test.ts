@@ -59,9 +59,6 @@ it('refuses another cluster, also if `default` has no records to compare', async
   const refused = await run('backup cluster', other);
 
   expect(refused).toMatchObject({ status: 2, err: expect.stringContaining('without its logs such as "orders"') });
-  const ofEarlierRelease = (await spyOnClusterId()).mockResolvedValueOnce(undefined);
-  onTestFinished(() => ofEarlierRelease.mockRestore());
-  expect((await run('backup cluster', other)).err).toContain('a cluster of an earlier release');
   expect((await run('restore cluster n1 --node-id n1')).out).toContain('restored 1 record of 2 logs');
   await run('log delete orders --yes');
   expect(await run('backup cluster')).toMatchObject({ status: 0 });
@@ -113,16 +110,15 @@ it('continues a backup of `default` without an id, then recognizes its cluster',
   const clusterId = await spyOnClusterId();
   onTestFinished(() => clusterId.mockRestore());
   const backUp = (id: string | undefined): Promise<Result> => {
-    clusterId.mockResolvedValue(id?.repeat(32));
+    clusterId.mockResolvedValue(id?.repeat(32) as string);
     return run('backup one --log default --json');
   };
   const trimAfter = ({ out }: Result) => run(`log trim --before ${lastLine(out).nextOffset}`);
   await run('produce');
+  // As stored by an earlier release.
   await trimAfter(await backUp(undefined));
 
   expect(await backUp('a')).toMatchObject({ status: 0 });
-  // If the server sends no id, the backup keeps the one that it has.
-  expect(await backUp(undefined)).toMatchObject({ status: 0 });
   expect(await backUp('b')).toMatchObject(ofAnotherLog);
 
   // A restored cluster has another id, but the same last record.

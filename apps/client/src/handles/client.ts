@@ -47,13 +47,12 @@ export class Client<T> implements Commitlog<T> {
     return { term, servers };
   }
 
-  async clusterId(): Promise<string | undefined> {
-    return (await this.#getServers()).clusterId;
+  async clusterId(): Promise<string> {
+    return (await this.#getServers()).clusterId!;
   }
 
-  async clusterTimeMs(): Promise<number | undefined> {
-    const { timeMs } = await this.#getServers();
-    return timeMs === undefined ? undefined : Number(timeMs);
+  async clusterTimeMs(): Promise<number> {
+    return Number((await this.#getServers()).timeMs!);
   }
 
   #getServers(): Promise<logV1.GetServersResponse> {

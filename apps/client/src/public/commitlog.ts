@@ -54,10 +54,10 @@ export interface Commitlog<T = Uint8Array> {
   readonly cluster: Cluster;
 
   /** @internal Asks for the id of the cluster. */
-  clusterId(): Promise<string | undefined>;
+  clusterId(): Promise<string>;
 
   /** @internal Asks for a server's clock, in ms since 1970. */
-  clusterTimeMs(): Promise<number | undefined>;
+  clusterTimeMs(): Promise<number>;
 
   /** Returns a log of the cluster, with values of the codec's type. */
   log<U>(name: string, options: { readonly codec: Codec<U> }): LogHandle<U>;
