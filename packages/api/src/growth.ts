@@ -107,7 +107,7 @@ export function awaitedAncestors(
 export function keyMoved(name: string, index: number, partitioning: Partitioning): ApiError {
   const { count, hash } = partitioning;
   const log = partitionName(name, index);
-  const message = `"${name}" has grown to ${count} partitions, and a key has moved out of "${log}": nothing was appended. Append to "${name}", and restart a program with an earlier SDK`;
+  const message = `"${name}" has grown to ${count} partitions, and a key has moved out of "${log}": nothing was appended. Append to "${name}" instead`;
   const counts = countsOf(partitioning).join();
   return new ApiError('LOG_NOT_FOUND', message, {
     metadata: { log, problem: 'key-moved', partitioned: name, partition: index, counts, hash },
