@@ -8,8 +8,7 @@ import { judgeRecord, keysOf, recordsOf, startWriter } from '../programs.js';
 
 /**
  * Programs that leave their reads early, again and again. Each also appends on the same
- * connections, which must stay usable. The SDK has a call for each read of `customers`, and shares
- * one among the partitions of `payments`.
+ * connections, which must stay usable.
  */
 export async function previews(world: World, random: SeededRandom): Promise<Part> {
   for (const log of [world.model.customers, world.model.payments]) {
