@@ -735,9 +735,6 @@ importers:
         specifier: 4.7.4
         version: 4.7.4
     devDependencies:
-      '@commitlog/raft':
-        specifier: workspace:^
-        version: link:../raft
       '@commitlog/simulation':
         specifier: workspace:^
         version: link:../simulation

@@ -240,7 +240,7 @@ async function buildTypes() {
   const bundle = await rollup({
     input: join(root, modules.index),
     external: (name) => !isAbsolute(name) && !/^\.|^@commitlog\//.test(name),
-    plugins: [dts({ tsconfig: join(root, 'tsconfig.base.json'), compilerOptions: { paths } })],
+    plugins: [dts({ tsconfig: join(root, 'tsconfig.base.json'), compilerOptions: { paths, stripInternal: true } })],
   });
   const { output } = await bundle.generate({ format: 'es' });
   // These types import nothing, unlike the server behind them.

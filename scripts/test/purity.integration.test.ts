@@ -201,7 +201,7 @@ it('keeps each front end from the catalog and the policy', () => {
   onTestFinished(() => tree.remove());
   const sources = [
     `import type { Catalog } from '@commitlog/catalog';`,
-    `export { startOf } from '@commitlog/catalog/internal';`,
+    `export { startOf } from '@commitlog/catalog';`,
     `node.logs.catalog.find('orders');`,
     `caller.mayUse('orders');`,
     `broker.session({ ...caller, mayUse: () => true });`,

@@ -1,7 +1,7 @@
 import type { CatalogEntry } from '@commitlog/catalog';
-import { memberOf, preferredLeader, prefixes } from '@commitlog/catalog/internal';
+import { memberOf, preferredLeader, prefixes } from '@commitlog/catalog';
 import { balancingMoves, CopyLimit, entryOf, leaderChanges, readEntry } from '@commitlog/catalog/test/internals.js';
-import { storageIdIn, systemId } from '@commitlog/cluster/internal';
+import { storageIdIn, systemId } from '@commitlog/cluster';
 import { KvError } from '@commitlog/kv';
 import { memberId, membersOf, type RaftGroup, storageOf } from '@commitlog/raft';
 import { Violation, type World } from '@commitlog/simulation/cluster';

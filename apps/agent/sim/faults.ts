@@ -1,5 +1,5 @@
 import { deleteDirectory } from '@commitlog/catalog/test/internals.js';
-import { systemId } from '@commitlog/cluster/internal';
+import { systemId } from '@commitlog/cluster';
 import { type MemberId, storageOf } from '@commitlog/raft';
 import type { InjectedFailure, Sometimes } from '@commitlog/simulation';
 import { describe, type World } from '@commitlog/simulation/cluster';

@@ -1,8 +1,7 @@
 import { adminV1, type CallContext, groupsV1, logsV1, logV1, manyLogsV1, replicasV1 } from '@commitlog/api';
 import { coordinatorV1, inspectionV1, membershipV1, peerProtocol, requestsV1, systemV1 } from '@commitlog/api/peer';
 import { Tokens } from '@commitlog/auth/server';
-import { DataDirectory, type Identity, type NodeGroup } from '@commitlog/cluster';
-import { newId, openNodeJournal, Quarantine } from '@commitlog/cluster/internal';
+import { DataDirectory, type Identity, type NodeGroup, newId, openNodeJournal, Quarantine } from '@commitlog/cluster';
 import type { Journal } from '@commitlog/log';
 import type { Service } from '@commitlog/simulation/cluster';
 import { ClusterNode, type ClusterNodeComponents } from '../src/assembly/cluster-node.js';

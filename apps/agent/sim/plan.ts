@@ -1,4 +1,4 @@
-import type { SharedLogSettings, SmallLogLimits } from '@commitlog/catalog/internal';
+import type { SharedLogSettings, SmallLogLimits } from '@commitlog/catalog';
 import type { JournalSettings } from '@commitlog/log';
 import type { ScrubSettings } from '@commitlog/replicated-log';
 import type { CallerPlan } from '@commitlog/replicated-log/conformance';

@@ -1,15 +1,16 @@
 import type { Bucket } from '@commitlog/bucket';
-import { searchNames } from '@commitlog/catalog/internal';
-import { AgentError, type HostNames } from '@commitlog/cluster';
+import { searchNames } from '@commitlog/catalog';
 import {
+  AgentError,
   addressText,
+  type HostNames,
   joinIfNew,
   KeyringFile,
   openNodeDirectory,
   openNodeJournal,
   Quarantine,
-} from '@commitlog/cluster/internal';
-import { cursorsIn } from '@commitlog/groups/internal';
+} from '@commitlog/cluster';
+import { cursorsIn } from '@commitlog/groups';
 import {
   type Address,
   type Clock,

@@ -1,5 +1,5 @@
 import { type Limits, limitsDefault } from '@commitlog/api';
-import type { LimitUse } from '@commitlog/cluster/internal';
+import type { LimitUse } from '@commitlog/cluster';
 import { type Clock, ConnectionLimit, type Logger, type OnConnectionLimit } from '@commitlog/runtime';
 import type { SettingPath } from './configuration/settings.js';
 

@@ -4,11 +4,13 @@
  * @packageDocumentation
  */
 
-export { isArchiveOf } from '@commitlog/catalog/internal';
-export { AgentError, type AgentErrorCode, type Identity } from '@commitlog/cluster';
+export { isArchiveOf } from '@commitlog/catalog';
 export {
+  AgentError,
+  type AgentErrorCode,
   type DecidedFinding,
   decideQuarantine,
+  type Identity,
   isOnlyNode,
   type NodeJournal,
   type QuarantineAction,
@@ -17,8 +19,8 @@ export {
   readNodeJournal,
   readQuarantine,
   readQuarantinedLogs,
-} from '@commitlog/cluster/internal';
-export type { GroupToRestore } from '@commitlog/groups/internal';
+} from '@commitlog/cluster';
+export type { GroupToRestore } from '@commitlog/groups';
 export {
   archivedBatches,
   type SavedRanges,

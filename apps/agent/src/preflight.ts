@@ -1,4 +1,4 @@
-import { KeyringFile } from '@commitlog/cluster/internal';
+import { KeyringFile } from '@commitlog/cluster';
 import type { Clock, Files, Logger, Random } from '@commitlog/runtime';
 import type { Configuration } from './configuration/settings.js';
 import { HttpCertificate } from './http/http-certificate.js';

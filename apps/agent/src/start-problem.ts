@@ -1,4 +1,4 @@
-import { addressText } from '@commitlog/cluster/internal';
+import { addressText } from '@commitlog/cluster';
 import { flagOf } from './configuration/names.js';
 import type { Configuration } from './configuration/settings.js';
 

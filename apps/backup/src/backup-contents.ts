@@ -25,7 +25,7 @@ export interface BackedUpLog
   readonly unreadable?: { readonly end: number; readonly directories: readonly string[] } | undefined;
   /** Whether a run has copied a blank. The list then needs version 4. */
   readonly hasBlanks?: boolean;
-  /** @internal Whether transactions wrote to the log around the time of the run. */
+  /** Whether transactions wrote to the log around the time of the run. */
   readonly hasTransactions?: boolean;
   /** Whether the run could not read the log to its end. */
   readonly isOutdated?: boolean;
@@ -71,7 +71,7 @@ export interface BackedUpGroup {
   readonly restoredResults?: Readonly<Record<string, readonly number[] | Readonly<Record<string, number>>>>;
   /** What Kafka clients have committed together with the cursors, by the id of each log. */
   readonly metadata?: Readonly<Record<string, string>>;
-  /** @internal Which records after each cursor are finished, or wait for a retry. */
+  /** Which records after each cursor are finished, or wait for a retry. */
   readonly progress?: Readonly<Record<string, NonNullable<GroupLogDescription['progress']>>>;
   /** Only Kafka clients have used the group. */
   readonly expires?: boolean;

@@ -1,8 +1,4 @@
-/**
- * Names that only the command line and its tests use. They may change with any release.
- *
- * @internal
- */
+/** Names that only the command line and its tests use. They may change with any release. */
 
 export { decodeList, encodeList } from './bucket/bucket-list.js';
 export { listKeys } from './bucket/keys.js';

@@ -1,4 +1,4 @@
-import type { StoredCursor } from '@commitlog/groups/internal';
+import type { StoredCursor } from '@commitlog/groups';
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import type { Plan } from './plan.js';

@@ -6,7 +6,7 @@ import {
   latestOf,
   parseGroupKey,
   type StoredCursor,
-} from '@commitlog/groups/internal';
+} from '@commitlog/groups';
 import type { Change } from '@commitlog/kv';
 
 /** The cursors of a group, as a coordinator would read them from the store now. */

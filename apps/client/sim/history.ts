@@ -1,5 +1,5 @@
 import type { groupsV1 } from '@commitlog/api/client';
-import type { StoredCursor } from '@commitlog/groups/internal';
+import type { StoredCursor } from '@commitlog/groups';
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import { Blame } from './blame.js';

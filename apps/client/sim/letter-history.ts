@@ -1,4 +1,4 @@
-import type { StoredCursor } from '@commitlog/groups/internal';
+import type { StoredCursor } from '@commitlog/groups';
 import { earlierLetterHeader, type RecordView } from '@commitlog/record';
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';

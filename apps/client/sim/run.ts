@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { decodeGroup, groupKeys } from '@commitlog/groups/internal';
+import { decodeGroup, groupKeys } from '@commitlog/groups';
 import { Sometimes } from '@commitlog/simulation';
 import { type RunComponents, runWorld, World } from '@commitlog/simulation/cluster';
 import type { SeedResult } from '@commitlog/simulation/swarm';

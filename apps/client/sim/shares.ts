@@ -1,5 +1,5 @@
 import { allSlots, hasSlot } from '@commitlog/api/client';
-import type { StoredCursor } from '@commitlog/groups/internal';
+import type { StoredCursor } from '@commitlog/groups';
 
 export type Share = NonNullable<StoredCursor['shares']>[number];
 

@@ -30,7 +30,7 @@ export function serveOnly<S extends ServiceDefinition>(server: ApiServer, of: S,
 }
 
 /** Serves each read of a shared call with `read`. Writes wait until the client accepts them. */
-export function readManyOf(read: Read): ReadMany {
+function readManyOf(read: Read): ReadMany {
   return async (requests, context, responses) => {
     const reads = new Map<bigint, { accepted: number; readonly abort: AbortController; wake(): void }>();
     const serve = async (number: bigint, request: logV1.ReadRequest): Promise<void> => {

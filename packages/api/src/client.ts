@@ -7,7 +7,6 @@
 export { ChannelCredentials, connectivityState, experimental, Metadata } from '@grpc/grpc-js';
 export { archiveConflict } from './archives.js';
 export type { BlockingTransaction } from './blocking-transaction.js';
-/** @internal */
 export { decodeBlocking, readBlocked } from './blocking-transaction.js';
 export { Bundler } from './bundler.js';
 export type { ApiErrorCode } from './error-table.js';
@@ -19,7 +18,6 @@ export * as logV1 from './generated/log/v1/log.js';
 export * as logsV1 from './generated/log/v1/logs.js';
 export * as manyLogsV1 from './generated/log/v1/many_logs.js';
 export { anyGroupNameProblem, isAnyGroupName, isNativeGroupName } from './group-name.js';
-/** @internal */
 export {
   allSlots,
   decodeProgress,
@@ -43,7 +41,6 @@ export {
 export {
   type Ancestor,
   type AwaitedAncestor,
-  ancestorsOf,
   awaitedAncestors,
   countsOf,
   generationOf,
@@ -64,24 +61,19 @@ export { TlsHandshakeError } from './grpc/tls-handshake-error.js';
 export { pemFiles, type TlsMaterial } from './grpc/tls-material.js';
 export { tracing } from './grpc/tracing.js';
 export { requireOffset } from './integers.js';
-/** @internal */
 export { lettersNameOf, sourceNameOf } from './letter-names.js';
 export { isLogName, logNameProblem } from './log-name.js';
-/** @internal */
 export { cutErrorText, retryErrorsMax, type WaitReason } from './log-status.js';
 export { laterPlacesOf } from './outdated-records.js';
 export {
   isPartitionHash,
   type PartitionHash,
   type Partitioning,
-  partitionHashes,
   partitionName,
   partitionOf,
   partitionsMax,
 } from './partitioning.js';
-/** @internal */
 export { upgradeAdvice } from './protocol-numbers.js';
-/** @internal */
 export type { RestoreCall, RestoreCalls } from './restore-calls.js';
 export { fromStatus, toStatus } from './status.js';
 export { transactionPartsMax } from './transaction-limits.js';

@@ -15,10 +15,8 @@
 // Exported because grpc-js must be the same copy: it does not recognise credentials and resolvers
 // of another one.
 export { ChannelCredentials, connectivityState, experimental, Metadata, ServerCredentials } from '@grpc/grpc-js';
-/** @internal */
 export { archiveAfterMsMin, archiveAgeSyntax, archiveConflict, parseArchiveAge, sumArchives } from './archives.js';
 export type { BlockingTransaction } from './blocking-transaction.js';
-/** @internal */
 export { blockingText, decodeBlocking, encodeBlocking, readBlocked, trimBlocked } from './blocking-transaction.js';
 export { Bundler, bundledMax } from './bundler.js';
 export { fileDescriptors } from './descriptors.js';
@@ -39,7 +37,6 @@ export * as logV1 from './generated/log/v1/log.js';
 export * as logsV1 from './generated/log/v1/logs.js';
 export * as manyLogsV1 from './generated/log/v1/many_logs.js';
 export { anyGroupNameProblem, isAnyGroupName, isNativeGroupName } from './group-name.js';
-/** @internal */
 export {
   allSlots,
   decodeProgress,
@@ -66,7 +63,6 @@ export {
   countsOf,
   generationOf,
   growthIn,
-  hasFinished,
   hasMoved,
   homesOf,
   keyMoved,
@@ -98,10 +94,8 @@ export { pemFiles, type TlsMaterial, TlsMaterialError } from './grpc/tls-materia
 export { tracing } from './grpc/tracing.js';
 export { type GrpcCodeName, grpcCodeName, grpcCodes } from './grpc-code.js';
 export { requireInteger, requireOffset } from './integers.js';
-/** @internal */
 export { lettersNameOf, sourceNameOf } from './letter-names.js';
 export { defaultLog, hasHyphenPart, isClassicLogName, isLogName, logNameProblem, requireLogName } from './log-name.js';
-/** @internal */
 export { cutErrorText, explainWait, retryErrorsMax } from './log-status.js';
 export { laterPlacesOf } from './outdated-records.js';
 export {
@@ -113,10 +107,7 @@ export {
   partitionOf,
   partitionsMax,
 } from './partitioning.js';
-/** @internal */
-export { upgradeAdvice } from './protocol-numbers.js';
 export { isRehearsalId, rehearsalId } from './rehearsal.js';
-/** @internal */
 export type { RestoreCall, RestoreCalls } from './restore-calls.js';
 export {
   type Codec,
@@ -134,7 +125,6 @@ export {
   replicationAlarms,
   type Standing,
   type StandingInit,
-  standingOf,
   type VoterStanding,
 } from './standing.js';
 export { fromStatus, toStatus } from './status.js';

@@ -1,4 +1,4 @@
-/** The values of `LogWait.reason`. @internal */
+/** The values of `LogWait.reason`. */
 export type WaitReason =
   | 'retry'
   | 'postponed'
@@ -32,10 +32,10 @@ const explanations: Readonly<Record<WaitReason, string>> = {
 
 const errorCharactersMax = 500;
 
-/** Maximum length of `HeldLog.retry_errors`. @internal */
+/** Maximum length of `HeldLog.retry_errors`. */
 export const retryErrorsMax = 100;
 
-/** Why a log waits, for people. An unknown reason is returned as it is. @internal */
+/** Why a log waits, for people. An unknown reason is returned as it is. */
 export function explainWait({
   reason,
   ancestor,
@@ -49,7 +49,7 @@ export function explainWait({
   return `${explanation}${ancestor === undefined ? '' : ` in ${ancestor}`}${error === undefined ? '' : `: ${error}`}`;
 }
 
-/** Cuts a text to the length of `RecordFailure.error`. @internal */
+/** Cuts a text to the length of `RecordFailure.error`. */
 export function cutErrorText(text: string): string {
   return text.length <= errorCharactersMax ? text : `${text.slice(0, errorCharactersMax - 1)}…`;
 }

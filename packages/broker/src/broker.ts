@@ -43,7 +43,7 @@ export interface BrokerComponents
 
 /** The way to the logs of the cluster. A node has one, which all its listeners share. */
 export class Broker {
-  /** What each subject has used of its quotas. @internal */
+  /** What each subject has used of its quotas. */
   readonly rates: Rates;
   readonly #parts: SessionComponents;
   readonly #uses: StreamUses;
@@ -97,17 +97,17 @@ export class Broker {
     return this.#markers.mark(log, marker, { signal, timesForwarded });
   }
 
-  /** Searches a partition for misplaced keys, for another node. Checks no permission. @internal */
+  /** Searches a partition for misplaced keys, for another node. Checks no permission. */
   checkKeys(call: Call, fromOffset: number, caller: Caller): Promise<CheckedKeys> {
     return this.#strayKeys.check(call, fromOffset, caller);
   }
 
-  /** The offsets of a partition's tombstones that hide a value in another partition. @internal */
+  /** The offsets of a partition's tombstones that hide a value in another partition. */
   findHiding(log: CatalogLog, tombstones: ExpiredTombstones, signal: AbortSignal): Promise<readonly number[]> {
     return new HiddenValues(log, tombstones, { ...this.#searchParts, signal }).search();
   }
 
-  /** Opens a throttle, through which a front end passes the records of a client. @internal */
+  /** Opens a throttle, through which a front end passes the records of a client. */
   throttle(traffic: Traffic, caller: Caller): Throttle {
     return new Throttle(traffic, caller, { rates: this.rates, clock: this.#parts.clock });
   }

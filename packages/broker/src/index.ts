@@ -8,42 +8,50 @@ export type {
   CatalogEntry,
   CatalogLog,
   LogFork,
+  LogInBackup,
   LogPurpose,
   LogSettings,
   LogStream,
   PartitionedLog,
+  WantedRestore,
 } from '@commitlog/catalog';
-export { NodeLogs } from '@commitlog/catalog';
-export type { Marker, OpenTransaction, Transaction } from '@commitlog/replicated-log';
+export {
+  contentTypeOf,
+  defaultSettings,
+  isForksOnly,
+  isPlaced,
+  NodeLogs,
+  partitionedNameOf,
+  startOf,
+} from '@commitlog/catalog';
+export type { Marker } from '@commitlog/replicated-log';
 export { Broker, type BrokerComponents } from './broker.js';
 export type {
-  AppendCall,
   Appended,
   AppendOptions,
-  MarkedLog,
-  ProducerAnswer,
-  ProducerRequest,
   WaitObserver,
   WaitReason,
 } from './calls/append-types.js';
 export type { Call, Caller } from './calls/call.js';
-export type { FeedOptions, FeedPage, FeedRecord } from './calls/feed-types.js';
-export type { Action, GroupNeed, LogName, Permissions } from './calls/permissions.js';
+export { toStoreError, withCatalog } from './calls/catalog-errors.js';
+export type { FeedPage } from './calls/feed-types.js';
+export { traitsOf } from './calls/log-traits.js';
+export type { Action, GroupNeed, Permissions } from './calls/permissions.js';
+export { anyAction, groupActions, groupPermissionsText, partitionPermissionsText } from './calls/permissions.js';
 export type {
-  Compacting,
-  FoundKey,
   LogBounds,
-  LogInfo,
   LogLocation,
   ReadOptions,
   Slice,
-  TimedOffset,
-  TimeSearchOptions,
   WantedTime,
 } from './calls/read-types.js';
+export { isSourceDenied } from './calls/source-denials.js';
 export type { LogAdministration } from './log-administration.js';
 export type { ThrottleObserver } from './quotas/rates.js';
-export { MissingStream, type Streams } from './requests/streams.js';
-export { withAddress } from './routing/errors.js';
+export type { Throttle, Traffic } from './quotas/throttle.js';
+export { isBlocked, stableEndOf } from './reads/stable-end.js';
+export { batchOf } from './requests/replica-appends.js';
+export { MissingStream } from './requests/streams.js';
+export { gapsRefused, toApiError, withAddress } from './routing/errors.js';
 export type { NamedLogs, NameResolver } from './routing/name-resolver.js';
 export type { Session } from './session.js';

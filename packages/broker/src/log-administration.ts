@@ -8,8 +8,8 @@ import {
   type DeletedLog,
   type LogPurpose,
   type LogSettings,
+  startOf,
 } from '@commitlog/catalog';
-import { startOf } from '@commitlog/catalog/internal';
 import type { ArchiveStatus, ServedLog, TrimOptions } from '@commitlog/replicated-log';
 import { type Clock, hasErrorCode } from '@commitlog/runtime';
 import { type AdministrationContext, createdAgain, pageLogs, pageOf, requireRenaming } from './administration-steps.js';
@@ -64,7 +64,6 @@ export class LogAdministration {
   readonly #caller: Caller;
   readonly #permissions: Permissions;
 
-  /** @internal */
   constructor(caller: Caller, permissions: Permissions, components: LogAdministrationComponents) {
     this.#caller = caller;
     this.#permissions = permissions;

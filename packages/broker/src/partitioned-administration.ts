@@ -1,6 +1,6 @@
 import { ApiError, requireLogName } from '@commitlog/api';
 import type { PartitionedEntry, PartitionedLog, WantedGrowth } from '@commitlog/catalog';
-import { copyAdvice, partitionedNameOf, partitionNames } from '@commitlog/catalog/internal';
+import { copyAdvice, partitionedNameOf, partitionNames } from '@commitlog/catalog';
 import { type AdministrationContext, createdAgain, pageOf, requireRenaming } from './administration-steps.js';
 import type { MeantLog, PartitionedAdministration } from './calls/administration-types.js';
 import { withCatalog } from './calls/catalog-errors.js';

@@ -53,7 +53,6 @@ export class Session {
   readonly #caller: Caller;
   #openedAppends: SessionAppends | undefined;
 
-  /** @internal */
   constructor(caller: Caller, components: SessionComponents) {
     this.#caller = caller;
     this.permissions = new Permissions(caller, components.security);
@@ -70,7 +69,7 @@ export class Session {
     return new LogAdministration(this.#caller, this.permissions, this.#with);
   }
 
-  /** Fills new logs from a backup. @internal */
+  /** Fills new logs from a backup. */
   get restores(): LogRestores {
     return new LogRestores(this.#caller, this.permissions, this.#with);
   }

@@ -1,5 +1,5 @@
 import { featuresOf, peerProtocol } from '@commitlog/api/peer';
-import { LogChanges } from '@commitlog/catalog/internal';
+import { LogChanges } from '@commitlog/catalog';
 import { MemoryCatalog } from '@commitlog/catalog/test/records/memory-catalog.js';
 import { type Clock, type Timer, Wakeup } from '@commitlog/runtime';
 import { SeededRandom, SimulatedClock } from '@commitlog/simulation';

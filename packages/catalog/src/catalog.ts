@@ -1,8 +1,7 @@
 import { defaultLog } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
-import type { SystemStore } from '@commitlog/cluster';
-import type { LimitUse } from '@commitlog/cluster/internal';
-import { pagesOf, revisionOf } from '@commitlog/cluster/internal';
+import type { LimitUse, SystemStore } from '@commitlog/cluster';
+import { pagesOf, revisionOf } from '@commitlog/cluster';
 import { type Change, KvError } from '@commitlog/kv';
 import { defaultContentType, Pace } from '@commitlog/runtime';
 import { Activation, type ActivationComponents } from './logs/activation.js';
@@ -92,7 +91,6 @@ const pageMax = 1000;
  */
 export class SystemCatalog implements Catalog {
   readonly partitioned: PartitionedLogs;
-  /** @internal */
   readonly restores: RestoreCatalog;
   readonly #with: SystemCatalogComponents;
   readonly #store: SystemStore;
@@ -120,7 +118,6 @@ export class SystemCatalog implements Catalog {
     this.restores = new Restores({ ...shared, catalog: this });
   }
 
-  /** @internal */
   limitUses(): LimitUse[] {
     return this.#count.limitUses();
   }

@@ -1,5 +1,5 @@
 import type { LastUses, SystemStore } from '@commitlog/cluster';
-import { type Alarm, newId } from '@commitlog/cluster/internal';
+import { type Alarm, newId } from '@commitlog/cluster';
 import type { Operation } from '@commitlog/kv';
 import type { Clock, Logger, Random, Timer } from '@commitlog/runtime';
 import { canShare } from './logs/carriers.js';
@@ -119,16 +119,12 @@ export class Placer {
     return count;
   }
 
-  /**
-   * The zones that had the majority of a group at the last check. Empty unless this node leads.
-   *
-   * @internal
-   */
+  /** The zones that had the majority of a group at the last check. Empty unless this node leads. */
   get zoneAlarms(): readonly Alarm[] {
     return this.#zoneAlarms;
   }
 
-  /** Empty unless this node leads. @internal */
+  /** Empty unless this node leads. */
   get restoreAlarms(): readonly Alarm[] {
     return this.#restores.alarms(this.#with.clock.wallMs());
   }

@@ -8,7 +8,7 @@ export interface Alarm {
   readonly message: string;
   /** Whether the cluster still counts as healthy. Default: false. */
   readonly isWarning?: boolean;
-  /** @internal Tells alarms of one kind apart, such as the node that is behind. Each is logged. */
+  /** Tells alarms of one kind apart, such as the node that is behind. Each is logged. */
   readonly subject?: string;
 }
 

@@ -3,13 +3,13 @@
  *
  * @packageDocumentation
  */
+
 export type {
   ActionResults,
   GroupAnswer,
   GroupsAnswer,
   LogAnswer,
   LogsAnswer,
-  MovedCursor,
   NodesAnswer,
   RecordsAnswer,
   SearchAnswer,
@@ -20,7 +20,6 @@ export type {
   ShownGroup,
   ShownJob,
   ShownLog,
-  ShownMember,
   ShownNode,
   ShownRecord,
   ShownSettings,

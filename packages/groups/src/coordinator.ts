@@ -9,7 +9,7 @@ import {
 } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
 import { subjectOf } from '@commitlog/auth/server';
-import { gapsRefused } from '@commitlog/broker/internal';
+import { gapsRefused } from '@commitlog/broker';
 import type { SystemStore } from '@commitlog/cluster';
 import { replayGroupOf } from '@commitlog/record';
 import { type Clock, type Logger, Pace } from '@commitlog/runtime';
@@ -66,13 +66,13 @@ export interface GroupCoordinatorComponents {
   readonly isLeading?: () => boolean;
   /** How long a silent member with an open connection keeps its logs, in ms. Default: 15,000. */
   readonly memberTimeoutMs?: number;
-  /** Without this, the coordinator refuses transactions. @internal */
+  /** Without this, the coordinator refuses transactions. */
   readonly transactions?: TransactionSupport;
-  /** @internal Lower limits, for tests. */
+  /** Lower limits, for tests. */
   readonly tableLimits?: Partial<TableLimits>;
-  /** @internal Deletes idle Kafka groups earlier, for tests. */
+  /** Deletes idle Kafka groups earlier, for tests. */
   readonly idleKeysMax?: number;
-  /** @internal Splits the writes of a round earlier, for tests. */
+  /** Splits the writes of a round earlier, for tests. */
   readonly writeOperationsMax?: number;
 }
 
@@ -98,13 +98,12 @@ const answeredProgressBytesMax = 4 * 1024 * 1024;
 export class GroupCoordinator {
   /** Lists, describes, resets and deletes groups. */
   readonly administration: GroupAdministration;
-  /** @internal */
   readonly restore: CursorRestore;
   /** Serves the members that are Kafka clients. */
   readonly kafka: KafkaGroups;
-  /** Serves transactional producers. @internal */
+  /** Serves transactional producers. */
   readonly transactions: TransactionCalls & RequestCalls;
-  /** Its transactions are current only while this node leads the system group. @internal */
+  /** Its transactions are current only while this node leads the system group. */
   readonly transactionHealth: TransactionHealth;
   readonly #transactions: TransactionCoordinator;
   readonly #takeover: Takeover | undefined;

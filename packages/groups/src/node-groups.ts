@@ -2,8 +2,8 @@ import { defaultLog, type Handlers, notLeader, type Principal, type Security } f
 import type { coordinatorV1 } from '@commitlog/api/peer';
 import type { Broker, Caller } from '@commitlog/broker';
 import type { NodeLogs } from '@commitlog/catalog';
-import { ownCopy, partitionedNameOf } from '@commitlog/catalog/internal';
-import type { NodeParts } from '@commitlog/cluster/internal';
+import { ownCopy, partitionedNameOf } from '@commitlog/catalog';
+import type { NodeParts } from '@commitlog/cluster';
 import { type Clock, collectInTurns, type Logger, type Random } from '@commitlog/runtime';
 import { type GroupLag, type GroupLagComponents, groupLags } from './administration/group-lag.js';
 import { JobAdministration } from './administration/job-administration.js';

@@ -11,7 +11,7 @@ import {
   requireOffset,
   retryErrorsMax,
 } from '@commitlog/api';
-import { logsMax } from '@commitlog/catalog/internal';
+import { logsMax } from '@commitlog/catalog';
 import { isPrefix, type Wish } from './logs/selections.js';
 import type { EndedJob } from './state/jobs.js';
 import type { From, HeldReport } from './state/member.js';

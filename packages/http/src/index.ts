@@ -9,7 +9,6 @@
  * @packageDocumentation
  */
 
-export { defaultContentType, isJson, mediaTypeOf } from '@commitlog/runtime';
 export type { Authorize, Refusal, StreamAction, Visit, Visitor } from './access.js';
 export { type Body, BodyMemory, readBody } from './body.js';
 export { StreamError, type StreamErrorCode } from './errors.js';

@@ -1,5 +1,5 @@
 import type { Gossip } from '@commitlog/cluster';
-import { addressText, isGone, parseAddress, tagNames } from '@commitlog/cluster/internal';
+import { addressText, isGone, parseAddress, tagNames } from '@commitlog/cluster';
 import type { Member, Tags } from '@commitlog/membership';
 import type { Address } from '@commitlog/runtime';
 

@@ -1,5 +1,5 @@
 import { defaultLog } from '@commitlog/api';
-import { assignors, isClassic, memberEpochs, type Roster, withoutRevoked } from '@commitlog/groups/internal';
+import { assignors, isClassic, memberEpochs, type Roster, withoutRevoked } from '@commitlog/groups';
 import { type Handlers, KafkaError, type RequestOf, type ResponseOf } from '@commitlog/kafka';
 import type { Random } from '@commitlog/runtime';
 import { groupOperations } from './authorized-operations.js';

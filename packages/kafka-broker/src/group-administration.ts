@@ -7,7 +7,7 @@ import {
   type Roster,
   topicsOf,
   withoutRevoked,
-} from '@commitlog/groups/internal';
+} from '@commitlog/groups';
 import { encodeAssignment, encodeSubscription, errorCodes, type Handlers, type ResponseOf } from '@commitlog/kafka';
 import { groupOperations } from './authorized-operations.js';
 import type { KafkaClient } from './client.js';

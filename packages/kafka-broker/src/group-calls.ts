@@ -7,7 +7,7 @@ import {
   type TransactionCalls,
   TransactionError,
   type TransactionErrorCode,
-} from '@commitlog/groups/internal';
+} from '@commitlog/groups';
 import { KafkaError, type KafkaErrorCode } from '@commitlog/kafka';
 import { KvError } from '@commitlog/kv';
 import { nodeOf } from '@commitlog/raft';

@@ -1,5 +1,5 @@
 import { ApiError } from '@commitlog/api';
-import { type CoordinatorClientComponents, callCoordinator, type SendKafkaCall } from '@commitlog/groups/internal';
+import { type CoordinatorClientComponents, callCoordinator, type SendKafkaCall } from '@commitlog/groups';
 import { KafkaError } from '@commitlog/kafka';
 
 /**

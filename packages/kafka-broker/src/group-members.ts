@@ -1,5 +1,5 @@
 import { subjectOf } from '@commitlog/auth/server';
-import { metadataOf, type Profile, type Share } from '@commitlog/groups/internal';
+import { metadataOf, type Profile, type Share } from '@commitlog/groups';
 import {
   decodeAssignment,
   decodeSubscription,

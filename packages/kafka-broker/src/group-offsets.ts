@@ -1,4 +1,4 @@
-import { type Commit, type Committed, kafkaLimits } from '@commitlog/groups/internal';
+import { type Commit, type Committed, kafkaLimits } from '@commitlog/groups';
 import { errorCodes, type Handlers, type KafkaErrorCode, type RequestOf } from '@commitlog/kafka';
 import { Pace } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';

@@ -1,7 +1,14 @@
 import type { Broker, NodeLogs } from '@commitlog/broker';
-import type { Forwarding, Identity, SystemGroup } from '@commitlog/cluster';
-import type { ClusterView, Followers, InSyncReplicas, NodeLiveness } from '@commitlog/cluster/internal';
-import type { KafkaCoordinator } from '@commitlog/groups/internal';
+import type {
+  ClusterView,
+  Followers,
+  Forwarding,
+  Identity,
+  InSyncReplicas,
+  NodeLiveness,
+  SystemGroup,
+} from '@commitlog/cluster';
+import type { KafkaCoordinator } from '@commitlog/groups';
 
 /** What the handlers use of the node that they run on. */
 export interface KafkaNode {
@@ -9,7 +16,7 @@ export interface KafkaNode {
   readonly broker: Broker;
   readonly logs: Pick<NodeLogs, 'replicas'>;
   readonly system: Pick<SystemGroup, 'store' | 'opened'>;
-  /** Only that of the system group's leader is used. @internal */
+  /** Only that of the system group's leader is used. */
   readonly groups: KafkaCoordinator;
   readonly forwarding: Forwarding;
   readonly view: Pick<ClusterView, 'nodes'>;
@@ -17,12 +24,9 @@ export interface KafkaNode {
   readonly removed: ReadonlySet<string>;
   /** The zones of the nodes that have one. */
   readonly zones: ReadonlyMap<string, string>;
-  /** @internal */
   readonly followers: Pick<Followers, 'unreachable'>;
-  /** @internal */
   readonly inSync: Pick<InSyncReplicas, 'recent'>;
   /** The size of the largest batch that the cluster accepts now. */
   readonly batchBytesMax: () => number;
-  /** @internal */
   readonly liveness: Pick<NodeLiveness, 'isMissing'>;
 }

@@ -101,7 +101,6 @@ export class KafkaRequests {
    * Before the node stops: sends the consumers that name a zone to other replicas.
    *
    * @param withdraw announces that this node is no broker any more
-   * @internal
    */
   sendReadersAway(withdraw: () => void): Promise<void> {
     return this.#shared.zoneReaders.sendAway(withdraw);

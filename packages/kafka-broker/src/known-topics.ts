@@ -1,5 +1,5 @@
 /* Assignments reveal topics. A client may see only those that Metadata shows it. */
-import type { Roster } from '@commitlog/groups/internal';
+import type { Roster } from '@commitlog/groups';
 import { KafkaError } from '@commitlog/kafka';
 import type { KafkaClient } from './client.js';
 

@@ -1,5 +1,5 @@
 import type { SystemGroup } from '@commitlog/cluster';
-import { currentEpoch, endOfEpoch } from '@commitlog/groups/internal';
+import { currentEpoch, endOfEpoch } from '@commitlog/groups';
 import {
   errorCodes,
   type Handlers,

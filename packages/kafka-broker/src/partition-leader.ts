@@ -1,5 +1,5 @@
 import type { LogLocation } from '@commitlog/broker';
-import { type NodeLiveness, oddUpTo } from '@commitlog/cluster/internal';
+import { type NodeLiveness, oddUpTo } from '@commitlog/cluster';
 import { errorCodes, type ResponseOf } from '@commitlog/kafka';
 import type { KafkaBroker } from './brokers.js';
 

@@ -1,6 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import type { Broker, Call, Caller, Slice } from '@commitlog/broker';
-import { stableEndOf } from '@commitlog/broker/internal';
+import { stableEndOf } from '@commitlog/broker';
 import { gapMarkerAt, type KafkaError, toKafkaBatches } from '@commitlog/kafka';
 import { type EndWatches, openReadBytes, readClosed, readOptions } from './end-watches.js';
 import { readErrorOf } from './errors.js';

@@ -1,4 +1,4 @@
-import { abortedAfter } from '@commitlog/cluster/internal';
+import { abortedAfter } from '@commitlog/cluster';
 import type { Clock } from '@commitlog/runtime';
 
 export interface ReplicaIdsComponents {

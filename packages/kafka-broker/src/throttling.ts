@@ -1,5 +1,4 @@
-import type { Broker, Caller } from '@commitlog/broker';
-import type { Throttle } from '@commitlog/broker/internal';
+import type { Broker, Caller, Throttle } from '@commitlog/broker';
 import type { Handlers, RequestContext, ResponseOf } from '@commitlog/kafka';
 
 /** Under a quota, the answer to a Fetch has this much of the rate, so that pauses stay short. */

@@ -1,6 +1,6 @@
 import { partitionsMax } from '@commitlog/api';
 import type { LogSettings, Session } from '@commitlog/broker';
-import { defaultSettings } from '@commitlog/broker/internal';
+import { defaultSettings } from '@commitlog/broker';
 import { errorCodes, type Handlers, KafkaError, type RequestOf, type ResponseOf } from '@commitlog/kafka';
 import { Pace } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { LogSettings, Session } from '@commitlog/broker';
-import { defaultSettings } from '@commitlog/broker/internal';
+import { defaultSettings } from '@commitlog/broker';
 import { type Handlers, KafkaError, type RequestOf } from '@commitlog/kafka';
 import type { KafkaClient } from './client.js';
 import type { TopicCreation } from './first-use.js';

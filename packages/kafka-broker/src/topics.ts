@@ -1,6 +1,6 @@
 import { defaultLog, isLogName } from '@commitlog/api';
 import type { NamedLogs, NameResolver } from '@commitlog/broker';
-import { traitsOf } from '@commitlog/broker/internal';
+import { traitsOf } from '@commitlog/broker';
 import { KafkaError } from '@commitlog/kafka';
 import { type Clock, Pace } from '@commitlog/runtime';
 import { readErrorOf, throwDenial } from './errors.js';

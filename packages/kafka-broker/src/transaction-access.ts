@@ -1,6 +1,6 @@
 import { ApiError, isAnyGroupName } from '@commitlog/api';
 import { groupRuleName, subjectOf } from '@commitlog/auth/server';
-import { type ProducerClaim, transactionLimits } from '@commitlog/groups/internal';
+import { type ProducerClaim, transactionLimits } from '@commitlog/groups';
 import { KafkaError } from '@commitlog/kafka';
 import type { KafkaClient } from './client.js';
 

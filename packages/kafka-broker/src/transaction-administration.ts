@@ -1,4 +1,4 @@
-import type { TransactionState, TransactionStatus } from '@commitlog/groups/internal';
+import type { TransactionState, TransactionStatus } from '@commitlog/groups';
 import { errorCodes, type Handlers, KafkaError } from '@commitlog/kafka';
 import { Pace } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';

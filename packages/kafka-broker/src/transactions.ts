@@ -1,5 +1,5 @@
 import { subjectOf } from '@commitlog/auth/server';
-import { type AddedLogs, type TransactionCalls, TransactionError } from '@commitlog/groups/internal';
+import { type AddedLogs, type TransactionCalls, TransactionError } from '@commitlog/groups';
 import {
   errorCodes,
   type Handlers,

@@ -5,7 +5,7 @@ import {
   TransactionError,
   type TransactionErrorCode,
   type TransactionStatus,
-} from '@commitlog/groups/internal';
+} from '@commitlog/groups';
 import { errorCodes, type HandlerName, type Handlers, KafkaError, keyTypes } from '@commitlog/kafka';
 import { SeededRandom, SimulatedClock } from '@commitlog/simulation';
 import { describe, expect, it, vi } from 'vitest';

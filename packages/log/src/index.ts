@@ -35,7 +35,6 @@ export { slicesAndDamage } from './readable.js';
 export type { Cursor, ReadFrom, ReadRequest, Slice } from './reader.js';
 export { checkRetention, type LogPart, type RetentionPolicy, retentionStart } from './retention.js';
 export type { Target } from './segment.js';
-/** @internal */
 export { positionAfter } from './sequence.js';
 export type { LogSettings } from './settings.js';
 export { Watermark } from './watermark.js';

@@ -224,7 +224,6 @@ export interface Log {
   /**
    * Syncs the durable batches in the log's own files, so that they outlive damage to the journal.
    *
-   * @internal
    * @throws LogError `fenced`, `closed`
    */
   syncSegments(): Promise<void>;

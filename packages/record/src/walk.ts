@@ -84,7 +84,7 @@ export class RecordWalk {
     return this.varints.at;
   }
 
-  /** @internal A view of the current record's key or value, whose bounds `next` has checked. */
+  /** A view of the current record's key or value, whose bounds `next` has checked. */
   viewOf(at: number, length: number): Buffer {
     if (this.memory === undefined) {
       this.memory = this.varints.bytes.buffer;

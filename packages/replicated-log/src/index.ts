@@ -16,7 +16,6 @@
  * @packageDocumentation
  */
 export { isNoSpace } from '@commitlog/log';
-export { isSelfChosen } from '@commitlog/record/format';
 export { AppendChain } from './append/append-chain.js';
 export type { AppendResult } from './append/in-flight.js';
 export type {
@@ -48,7 +47,6 @@ export {
   storedCarriedLogs,
 } from './copies/stored-carrier.js';
 export {
-  isStoredClosed,
   type SavedRanges,
   type StoredCopy,
   type StoredEnd,
@@ -65,17 +63,13 @@ export type { CompactionRun } from './entries/switch-batch.js';
 export { ReplicatedLogError, type ReplicatedLogErrorCode, type ReplicatedLogErrorFields } from './errors.js';
 export { Housekeeper, type HousekeeperComponents } from './housekeeping/housekeeper.js';
 export type { JobCost, JobFailure, JobKind, StepRequest, Turn } from './housekeeping/job.js';
-/** @internal */
 export { NodeArchive } from './objects/node-archive.js';
 export { archivedBatches } from './objects/stored-archive.js';
-/** @internal */
 export { ownersOf } from './owners.js';
 export { encodeRequest, type LogRequest, type RequestChange, type RequestProducer } from './producers/log-request.js';
-export { producersMaxDefault } from './producers/producer-table.js';
 export { batchesMax as producerBatchesMax } from './producers/producer-window.js';
 export { randomProducerId } from './producers/self-registration.js';
 export type { DataSlice } from './read/data-slices.js';
-/** @internal */
 export { findLastRecords } from './read/last-records.js';
 export { lineageOf, parseLineage } from './read/lineage.js';
 export type { ReadFrom, ReadOptions } from './read/read.js';
@@ -86,7 +80,6 @@ export type { LogDescription, TrimOptions } from './serving/administration.js';
 export type { CarriedLog } from './serving/carried-log.js';
 export type { LogMoves } from './serving/carried-replica.js';
 export type { CarriedSize } from './serving/carrier.js';
-/** @internal */
 export { restoredAheadMsMax } from './serving/restoration.js';
 export type {
   AppendOptions,

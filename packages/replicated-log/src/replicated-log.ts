@@ -302,20 +302,12 @@ export class ReplicatedLog extends ServedLog {
     return false;
   }
 
-  /**
-   * Runs a copy to the disk of this member, if it fits. See `DiskBudget.withSpace`.
-   *
-   * @internal
-   */
+  /** Runs a copy to the disk of this member, if it fits. See `DiskBudget.withSpace`. */
   withSpace<T>(request: CopyRequest, copy: (onWritten: (bytes: number) => void) => Promise<T>): Promise<T> {
     return this.#jobs.space.withSpace(request, copy);
   }
 
-  /**
-   * Ask this only on the leader. See `ReplicaSpace.isFreeOnQuorum`.
-   *
-   * @internal
-   */
+  /** Ask this only on the leader. See `ReplicaSpace.isFreeOnQuorum`. */
   isFreeOnQuorum(bytes: number): Promise<boolean> {
     return this.#jobs.space.isFreeOnQuorum(bytes);
   }
@@ -335,7 +327,6 @@ export class ReplicatedLog extends ServedLog {
    *
    * @returns the offset after the last restored record. At `endOffset`, the log is complete
    * @throws BatchError, ReplicatedLogError as `append` does. The step can then be repeated
-   * @internal
    */
   restore(step: RestoreStep): Promise<number> {
     this.#restoration ??= new Restoration({

@@ -33,7 +33,6 @@ export interface ReplicatedLogSettings extends Omit<LogStorageSettings, 'isSnaps
   readonly cleaning?: CleaningSettings;
   /** Only with `isCompacted`. */
   readonly compaction?: CompactionSettings;
-  /** @internal */
   readonly archive?: ArchiveLimits;
   /** Search for damage that no reader has found. Default: no search. */
   readonly scrub?: ScrubSettings;
@@ -42,7 +41,7 @@ export interface ReplicatedLogSettings extends Omit<LogStorageSettings, 'isSnaps
    * Must be below Raft's `uncommittedBytesMax`. Default: 32 MiB.
    */
   readonly pendingBytesMax?: number;
-  /** @internal Number of aborted ranges that leave the memory together. Default: 1,024. */
+  /** Number of aborted ranges that leave the memory together. Default: 1,024. */
   readonly pageRanges?: number;
   /**
    * Returns the largest batch that may be appended under the log's present metadata, so that its
@@ -117,7 +116,7 @@ export interface ReplicatedLogComponents extends LogStorageComponents {
    * rejects, the member never takes part, and `open` fails with the same error.
    */
   readonly beforeJoining?: () => Promise<void>;
-  /** Writes the first content of a new member, before `beforeJoining`. @internal */
+  /** Writes the first content of a new member, before `beforeJoining`. */
   readonly fill?: (storage: LogStorage) => Promise<void>;
   /**
    * Receives every event of Raft from the first one on. `member.watch` starts later, and can be

@@ -52,16 +52,13 @@ export {
 } from './quantity.js';
 export { Queue } from './queue.js';
 export { type Random, randomBelow } from './random.js';
-/** @internal */
 export { type Repetition, repeat } from './repeat.js';
 export { exposureOf } from './secret-file.js';
 export { editDistance, nameAdvice } from './spelling.js';
 export { TaskLimit } from './task-limit.js';
 export { decodeText } from './text-file.js';
-/** @internal */
 export { withTimeout } from './timeout.js';
 export { collectInTurns, visitInTurns } from './turns.js';
-/** @internal */
 export { unpooled, unpooledCopy } from './unpooled.js';
 export { untilAborted } from './until-aborted.js';
 export { Wakeup } from './wakeup.js';

@@ -3,4 +3,5 @@
  *
  * @packageDocumentation
  */
-export { type DocumentInit, documentOf, policyOf, type Viewer } from './document.js';
+
+export { documentOf, policyOf, type Viewer } from './document.js';

@@ -1,6 +1,6 @@
 import { type BucketFault, SimulatedBucket } from '@commitlog/bucket/simulated';
 import type { CatalogLog } from '@commitlog/catalog';
-import { ClusterArchive, firstClaims, foundArchive, keys } from '@commitlog/catalog/internal';
+import { ClusterArchive, firstClaims, foundArchive, keys } from '@commitlog/catalog';
 import type { ArchiveComponents } from '@commitlog/replicated-log';
 import { Violation, type World } from '@commitlog/simulation/cluster';
 import { CopyableStore } from './copyable-store.js';

@@ -1,5 +1,5 @@
 import { type ApiChannel, ApiError, groupsV1, logV1 } from '@commitlog/api';
-import { type TransactionCalls, TransactionError } from '@commitlog/groups/internal';
+import { type TransactionCalls, TransactionError } from '@commitlog/groups';
 import { encodeBatch } from '@commitlog/record';
 import type { WriterComponents } from '../operations/writer.js';
 import { appendOne } from '../remote-log.js';

@@ -1,5 +1,5 @@
 import { defaultLog } from '@commitlog/api';
-import type { QuarantinedLog } from '@commitlog/cluster/internal';
+import type { QuarantinedLog } from '@commitlog/cluster';
 import type { AcknowledgedRecord, Survey, TrackedLog } from './tracked-log.js';
 
 /** One power cut, and what the nodes have reported after it. */

@@ -1,9 +1,4 @@
-import {
-  decideQuarantine,
-  type QuarantinedLog,
-  readQuarantine,
-  readQuarantinedLogs,
-} from '@commitlog/cluster/internal';
+import { decideQuarantine, type QuarantinedLog, readQuarantine, readQuarantinedLogs } from '@commitlog/cluster';
 import { PowerCutError, type Sometimes } from '@commitlog/simulation';
 import type { SimulatedNode } from '../node.js';
 import { dataPath } from '../node-service.js';

@@ -1,5 +1,5 @@
 import { type ApiChannel, logsV1, logV1, type ServiceClient } from '@commitlog/api';
-import { enforcedPartitioning } from '@commitlog/catalog/internal';
+import { enforcedPartitioning } from '@commitlog/catalog';
 import { batches, records } from '@commitlog/record';
 import { drawHealthyPlan, HealthyRun } from '../healthy-run.js';
 import type { SimulatedNode } from '../node.js';

@@ -1,6 +1,5 @@
 import { peerProtocol } from '@commitlog/api/peer';
-import { Gossip as AgentGossip, type NodeAddresses } from '@commitlog/cluster';
-import { tagNames } from '@commitlog/cluster/internal';
+import { Gossip as AgentGossip, type NodeAddresses, tagNames } from '@commitlog/cluster';
 import { type StorageIds, storageTags } from '@commitlog/cluster/test/internals.js';
 import type { Member } from '@commitlog/membership';
 import type { World } from '@commitlog/simulation/cluster';

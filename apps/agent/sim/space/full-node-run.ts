@@ -1,6 +1,6 @@
 import { type ApiChannel, adminV1, fromStatus, logsV1, logV1 } from '@commitlog/api';
 import type { Catalog, CatalogLog, LogSettings } from '@commitlog/catalog';
-import { keys } from '@commitlog/catalog/internal';
+import { keys } from '@commitlog/catalog';
 import type { SystemStore } from '@commitlog/cluster';
 import { batches, encodeBatch, records } from '@commitlog/record';
 import type { Sometimes } from '@commitlog/simulation';

@@ -19,11 +19,9 @@ import type {
   systemV1,
 } from '@commitlog/api/peer';
 import type { Tokens } from '@commitlog/auth/server';
-import { Broker, withAddress } from '@commitlog/broker';
-import { toApiError, withCatalog } from '@commitlog/broker/internal';
+import { Broker, toApiError, withAddress, withCatalog } from '@commitlog/broker';
 import type { Bucket } from '@commitlog/bucket';
-import { NodeLogs } from '@commitlog/catalog';
-import { ClusterArchive, memberAsker, probeSender, recoveryServices, sealSender } from '@commitlog/catalog/internal';
+import { ClusterArchive, memberAsker, NodeLogs, probeSender, recoveryServices, sealSender } from '@commitlog/catalog';
 import type { Forwarding, Gossip, Identity, NodeAddresses, SystemGroup } from '@commitlog/cluster';
 import {
   type Alarm,
@@ -49,7 +47,7 @@ import {
   Removals,
   syncReports,
   throttleAlarms,
-} from '@commitlog/cluster/internal';
+} from '@commitlog/cluster';
 import type { GroupCoordinator } from '@commitlog/groups';
 import {
   abortBeforeRecovery,
@@ -60,7 +58,7 @@ import {
   rewindLogs,
   rewindRestored,
   storedOutcome,
-} from '@commitlog/groups/internal';
+} from '@commitlog/groups';
 import type { Journal } from '@commitlog/log';
 import { nodeOf } from '@commitlog/raft';
 import type { DiskBudget, ReplicatedLog } from '@commitlog/replicated-log';
@@ -124,13 +122,9 @@ export class ClusterNode implements ClientServices {
   readonly batchBytesMax: () => number;
   /** Only that of the system group's leader is used. */
   readonly groups: GroupCoordinator;
-  /** @internal */
   readonly disk: DiskBudget;
-  /** @internal */
   readonly liveness: NodeLiveness;
-  /** @internal */
   readonly followers: Followers;
-  /** @internal */
   readonly inSync: InSyncReplicas;
   readonly #configuration: Configuration;
   readonly #with: ClusterNodeComponents;
@@ -141,7 +135,7 @@ export class ClusterNode implements ClientServices {
   readonly #sizes: LogSizes;
   readonly #alarms: Alarms;
 
-  /** @internal Opens this node's log. The node takes part in the cluster after `start`. */
+  /** Opens this node's log. The node takes part in the cluster after `start`. */
   static async open(configuration: Configuration, components: ClusterNodeComponents): Promise<ClusterNode> {
     const dir = components.directory.logPath(defaultLog);
     const { journal: _, ...ofOwnGroups } = components;
@@ -251,23 +245,21 @@ export class ClusterNode implements ClientServices {
     for (const closed of [main, ...others]) if (closed.status === 'rejected') throw closed.reason;
   }
 
-  /** @internal */
   watchAlarms(watch: AlarmWatch): void {
     this.#alarms.watch(watch);
   }
 
-  /** @internal */
   get alarms(): readonly Alarm[] {
     return this.#alarms.current;
   }
 
-  /** The limits of the whole cluster. Only the leader of the catalog reports them. @internal */
+  /** The limits of the whole cluster. Only the leader of the catalog reports them. */
   limitUses(): LimitUse[] {
     if (!this.system.isLeader) return [];
     return [...this.logs.limitUses(), this.groups.parts.rounds.limitUse, this.#removals.limitUse];
   }
 
-  /** The zones of the nodes that have one. @internal */
+  /** The zones of the nodes that have one. */
   get zones(): ReadonlyMap<string, string> {
     return this.logs.nodeRecords.zones;
   }
@@ -324,7 +316,7 @@ export class ClusterNode implements ClientServices {
     }
   }
 
-  /** The logs that this node stores, with their replicas. @internal */
+  /** The logs that this node stores, with their replicas. */
   *storedReplicas(): Generator<StoredReplica, void, undefined> {
     yield [{ name: defaultLog }, this.log];
     yield* this.logs.replicas.open();
@@ -366,7 +358,7 @@ export class ClusterNode implements ClientServices {
     return this.logs.catchUp.isDone;
   }
 
-  /** Whether this node reaches no quorum, so that appends through it wait. @internal */
+  /** Whether this node reaches no quorum, so that appends through it wait. */
   get isCutOff(): boolean {
     const { host, log, system } = this.#parts;
     return isCutOff({

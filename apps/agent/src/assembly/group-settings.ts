@@ -5,10 +5,10 @@ import {
   prefixes,
   type SharedLogSettings,
   type SmallLogLimits,
-} from '@commitlog/catalog/internal';
+} from '@commitlog/catalog';
 import type { Identity, ReconcilerInit, SystemGroupInit } from '@commitlog/cluster';
-import { decodeClusterState, type NodeParts, type NodeSettings, storageIdIn } from '@commitlog/cluster/internal';
-import { groupKeys, transactionKeys } from '@commitlog/groups/internal';
+import { decodeClusterState, type NodeParts, type NodeSettings, storageIdIn } from '@commitlog/cluster';
+import { groupKeys, transactionKeys } from '@commitlog/groups';
 import { memberId } from '@commitlog/raft';
 import { batchBytesMaxFor, batchBytesMaxLargest, recordBytesMaxLargest } from '@commitlog/record';
 import type { ReplicatedLogSettings } from '@commitlog/replicated-log';

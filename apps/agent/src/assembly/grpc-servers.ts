@@ -12,7 +12,7 @@ import {
   tracing,
 } from '@commitlog/api';
 import { coordinatorV1, type Frames, inspectionV1, membershipV1, requestsV1, systemV1 } from '@commitlog/api/peer';
-import { addressText, handshakeIn, type NewcomerHandlers } from '@commitlog/cluster/internal';
+import { addressText, handshakeIn, type NewcomerHandlers } from '@commitlog/cluster';
 import type { Logger } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
 import {

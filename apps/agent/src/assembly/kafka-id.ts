@@ -1,4 +1,4 @@
-import { ownCopy, transact } from '@commitlog/catalog/internal';
+import { ownCopy, transact } from '@commitlog/catalog';
 import type { SystemStore } from '@commitlog/cluster';
 
 const keys = { lastId: 'kafka/last-broker', idOf: (node: string): string => `kafka/brokers/${node}` };

@@ -1,4 +1,4 @@
-import { addressText, isIp } from '@commitlog/cluster/internal';
+import { addressText, isIp } from '@commitlog/cluster';
 import { isLoopback, isWildcard } from '@commitlog/membership/core';
 import { type Address, quantityText, timeUnits } from '@commitlog/runtime';
 import { kafkaAddressOf, kafkaSides } from './kafka-sides.js';

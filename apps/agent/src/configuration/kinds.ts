@@ -1,5 +1,5 @@
 import { type BucketError, parseAddress as parseBucketAddress } from '@commitlog/bucket';
-import { parseAddress } from '@commitlog/cluster/internal';
+import { parseAddress } from '@commitlog/cluster';
 import { isLoopback } from '@commitlog/membership/core';
 import { type Address, byteUnits, parseQuantity, quantityText, timeUnits, type Units } from '@commitlog/runtime';
 import * as z from 'zod';

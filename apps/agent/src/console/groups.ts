@@ -1,6 +1,6 @@
 import { explainWait, type groupsV1, partitionsMax } from '@commitlog/api';
 import type { GroupAnswer, GroupsAnswer, ShownCursor, ShownGroup } from '@commitlog/console';
-import { withoutErrorTexts } from '@commitlog/groups/internal';
+import { withoutErrorTexts } from '@commitlog/groups';
 import { jobsOf } from './jobs.js';
 import { inTurns } from './named-log.js';
 import type { ConsoleRequest } from './request.js';

@@ -1,7 +1,7 @@
 import { sumArchives } from '@commitlog/api';
 import type { CatalogEntry, CatalogLog, PartitionedLog } from '@commitlog/broker';
 import type { LogAnswer, ShownLog } from '@commitlog/console';
-import type { GroupCursor } from '@commitlog/groups/internal';
+import type { GroupCursor } from '@commitlog/groups';
 import { untilAborted } from '@commitlog/runtime';
 import { inTurns } from './named-log.js';
 import type { ConsoleRequest } from './request.js';

@@ -1,7 +1,7 @@
 import { ApiError, isLogName, requireLogName, sourceNameOf } from '@commitlog/api';
 import { formerSourceOf } from '@commitlog/auth/server';
 import type { Action, CatalogEntry, CatalogLog, NamedLogs } from '@commitlog/broker';
-import { contentTypeOf, partitionedNameOf, traitsOf, withCatalog } from '@commitlog/broker/internal';
+import { contentTypeOf, partitionedNameOf, traitsOf, withCatalog } from '@commitlog/broker';
 import type { LogAnswer, LogsAnswer, ShownSettings } from '@commitlog/console';
 import { byteUnits, defaultContentType, exactText, timeUnits, untilAborted } from '@commitlog/runtime';
 import { compactionOf } from './compaction.js';

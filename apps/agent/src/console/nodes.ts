@@ -1,5 +1,5 @@
 import { adminV1, healthName, surveyCluster } from '@commitlog/api';
-import { addressText } from '@commitlog/cluster/internal';
+import { addressText } from '@commitlog/cluster';
 import type { NodesAnswer, ShownNode } from '@commitlog/console';
 import { isLoopback, isWildcard } from '@commitlog/membership/core';
 import type { ConsoleRequest } from './request.js';

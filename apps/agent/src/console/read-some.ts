@@ -1,5 +1,5 @@
 import type { Call, ReadOptions, Session } from '@commitlog/broker';
-import { isBlocked, stableEndOf } from '@commitlog/broker/internal';
+import { isBlocked, stableEndOf } from '@commitlog/broker';
 import { type RecordView, recordsFrom } from '@commitlog/record';
 
 export interface ReadLimits {

@@ -1,7 +1,7 @@
 import type { adminV1, CallContext } from '@commitlog/api';
 import type { CatalogEntry, Session } from '@commitlog/broker';
 import type { ShownLog } from '@commitlog/console';
-import type { GroupCursor } from '@commitlog/groups/internal';
+import type { GroupCursor } from '@commitlog/groups';
 import type { Address, Clock, TaskLimit } from '@commitlog/runtime';
 import type { ClientServices } from '../grpc/client-services.js';
 import type { Parameters } from './parameters.js';

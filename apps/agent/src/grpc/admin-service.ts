@@ -8,8 +8,7 @@ import {
   requireInteger,
   requireLogName,
 } from '@commitlog/api';
-import { type Broker, withAddress } from '@commitlog/broker';
-import { toApiError, withCatalog } from '@commitlog/broker/internal';
+import { type Broker, toApiError, withAddress, withCatalog } from '@commitlog/broker';
 import {
   decodeClusterState,
   type GossipKeys,
@@ -18,7 +17,7 @@ import {
   setRecordLimit,
   setTargetVoters,
   successorOf,
-} from '@commitlog/cluster/internal';
+} from '@commitlog/cluster';
 import { nodeOf } from '@commitlog/raft';
 import type { DiskForecast } from '@commitlog/replicated-log';
 import type { Clock, Wakeup } from '@commitlog/runtime';

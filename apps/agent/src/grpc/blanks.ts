@@ -1,6 +1,6 @@
 import { ApiError, type logV1 } from '@commitlog/api';
 import type { Slice } from '@commitlog/broker';
-import { isBlocked } from '@commitlog/broker/internal';
+import { isBlocked } from '@commitlog/broker';
 import {
   baseOffsetOf,
   batchBytesMaxLargest,

@@ -2,7 +2,7 @@ import type { adminV1, groupsV1, Handlers, logsV1, manyLogsV1 } from '@commitlog
 import type { Tokens } from '@commitlog/auth/server';
 import type { Broker } from '@commitlog/broker';
 import type { Gossip } from '@commitlog/cluster';
-import { ClusterView, type Followers } from '@commitlog/cluster/internal';
+import { ClusterView, type Followers } from '@commitlog/cluster';
 import type { Clock } from '@commitlog/runtime';
 import type { AppendObserver } from '../observability/request-metrics.js';
 import { AdminService, type AdminServiceComponents } from './admin-service.js';

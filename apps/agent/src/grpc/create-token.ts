@@ -1,7 +1,7 @@
 import { ApiError, type CallContext, type logsV1 } from '@commitlog/api';
 import { AuthError, subjectOf, type Tokens } from '@commitlog/auth/server';
 import type { Action, Broker, Session } from '@commitlog/broker';
-import { groupPermissionsText } from '@commitlog/broker/internal';
+import { groupPermissionsText } from '@commitlog/broker';
 import { type Clock, untilAborted, withTimeout } from '@commitlog/runtime';
 
 export interface CreateTokenComponents {

@@ -6,12 +6,16 @@ import {
   notLeader,
   type ServiceClient,
 } from '@commitlog/api';
-import { type Broker, withAddress } from '@commitlog/broker';
-import { toStoreError } from '@commitlog/broker/internal';
+import { type Broker, toStoreError, withAddress } from '@commitlog/broker';
 import type { Forwarding } from '@commitlog/cluster';
-import { askNode, type Group } from '@commitlog/cluster/internal';
-import type { DeadLetters, GroupCoordinator } from '@commitlog/groups';
-import type { AtomicAppends, JobAdministration, TransactionAdministration } from '@commitlog/groups/internal';
+import { askNode, type Group } from '@commitlog/cluster';
+import type {
+  AtomicAppends,
+  DeadLetters,
+  GroupCoordinator,
+  JobAdministration,
+  TransactionAdministration,
+} from '@commitlog/groups';
 import { nodeOf } from '@commitlog/raft';
 import type { AddressOf } from './listener.js';
 

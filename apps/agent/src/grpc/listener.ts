@@ -1,6 +1,6 @@
 import type { logV1 } from '@commitlog/api';
 import type { Call, LogLocation } from '@commitlog/broker';
-import { traitsOf } from '@commitlog/broker/internal';
+import { traitsOf } from '@commitlog/broker';
 
 /** Where the clients of one listener reach a node, as `host:port`. */
 export type AddressOf = (node: string) => string | undefined;

@@ -7,6 +7,7 @@ import {
   requireOffset,
   toStatus,
 } from '@commitlog/api';
+import type { Throttle } from '@commitlog/broker';
 import {
   type Appended,
   type AppendOptions,
@@ -15,7 +16,6 @@ import {
   type Slice,
   withAddress,
 } from '@commitlog/broker';
-import type { Throttle } from '@commitlog/broker/internal';
 import { batchBytesMaxDefault } from '@commitlog/record';
 import { producerBatchesMax } from '@commitlog/replicated-log';
 import { bufferOf } from '@commitlog/runtime';

@@ -8,8 +8,7 @@ import {
   requireInteger,
   requireOffset,
 } from '@commitlog/api';
-import { type Session, type Slice, withAddress } from '@commitlog/broker';
-import { batchOf, type Throttle, type Traffic } from '@commitlog/broker/internal';
+import { batchOf, type Session, type Slice, type Throttle, type Traffic, withAddress } from '@commitlog/broker';
 import { isBlank, nextOffsetOf, type RecordView, recordsFrom } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import type { AppendObserver } from '../observability/request-metrics.js';

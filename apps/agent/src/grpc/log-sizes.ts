@@ -1,9 +1,9 @@
 import { ApiError } from '@commitlog/api';
 import { inspectionV1 } from '@commitlog/api/peer';
 import type { CatalogLog, NodeLogs } from '@commitlog/broker';
-import { isPlaced } from '@commitlog/broker/internal';
+import { isPlaced } from '@commitlog/broker';
 import type { Forwarding } from '@commitlog/cluster';
-import { askNode } from '@commitlog/cluster/internal';
+import { askNode } from '@commitlog/cluster';
 
 export interface LogSizesComponents {
   readonly replicas: Pick<NodeLogs['replicas'], 'openReplicaOf'>;

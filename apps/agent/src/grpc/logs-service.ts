@@ -1,7 +1,6 @@
 import { ApiError, type CallContext, encodeBlocking, type Handlers, logsV1, requireInteger } from '@commitlog/api';
 import type { Broker, CatalogLog, LogPurpose, LogSettings, PartitionedLog } from '@commitlog/broker';
-import { type LogAdministration, withAddress } from '@commitlog/broker';
-import { contentTypeOf, isForksOnly, partitionedNameOf } from '@commitlog/broker/internal';
+import { contentTypeOf, isForksOnly, type LogAdministration, partitionedNameOf, withAddress } from '@commitlog/broker';
 import { bufferOf, defaultContentType } from '@commitlog/runtime';
 import { statusOf } from './compaction-messages.js';
 import { type CreateTokenComponents, createToken } from './create-token.js';

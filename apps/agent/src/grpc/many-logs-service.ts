@@ -10,7 +10,7 @@ import {
   toStatus,
 } from '@commitlog/api';
 import type { Broker } from '@commitlog/broker';
-import type { Followers } from '@commitlog/cluster/internal';
+import type { Followers } from '@commitlog/cluster';
 import { type Clock, Pace, untilAborted } from '@commitlog/runtime';
 import type { AppendObserver } from '../observability/request-metrics.js';
 import { acceptedSlices } from './blanks.js';

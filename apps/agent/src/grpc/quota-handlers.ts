@@ -1,9 +1,9 @@
 import { ApiError, type CallContext, type Handlers, type logsV1, requireInteger } from '@commitlog/api';
 import { inspectionV1 } from '@commitlog/api/peer';
 import type { Broker, NodeLogs } from '@commitlog/broker';
-import { withCatalog } from '@commitlog/broker/internal';
+import { withCatalog } from '@commitlog/broker';
 import type { Forwarding } from '@commitlog/cluster';
-import { askNode } from '@commitlog/cluster/internal';
+import { askNode } from '@commitlog/cluster';
 
 export type QuotaHandlers = Pick<Handlers<typeof logsV1.LogsDefinition>, 'setQuota' | 'listQuotas' | 'deleteQuota'>;
 

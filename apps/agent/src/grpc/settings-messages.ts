@@ -1,6 +1,6 @@
 import { ApiError, type logsV1, type PartitionHash, requireInteger } from '@commitlog/api';
 import type { LogSettings } from '@commitlog/broker';
-import { defaultSettings, type LogInBackup, type WantedRestore } from '@commitlog/broker/internal';
+import { defaultSettings, type LogInBackup, type WantedRestore } from '@commitlog/broker';
 import { defaultContentType } from '@commitlog/runtime';
 
 /* Reads the settings of logs from requests. The catalog checks the values. */

@@ -8,7 +8,7 @@ import {
   type ProtocolUpgrade,
   type Removals,
   storageHintOf,
-} from '@commitlog/cluster/internal';
+} from '@commitlog/cluster';
 import type { MemberStatus } from '@commitlog/membership';
 import { isJoint, nodeOf, storageOf } from '@commitlog/raft';
 import type { ServedLog } from '@commitlog/replicated-log';

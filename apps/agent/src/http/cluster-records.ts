@@ -1,6 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import type { Broker } from '@commitlog/broker';
-import { contentTypeOf } from '@commitlog/broker/internal';
+import { contentTypeOf } from '@commitlog/broker';
 import { type RecordStore, StreamError } from '@commitlog/http';
 import { isTombstone, records } from '@commitlog/record';
 import { type Clock, defaultContentType } from '@commitlog/runtime';

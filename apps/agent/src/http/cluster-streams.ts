@@ -1,8 +1,15 @@
 import { Buffer } from 'node:buffer';
 import { type ApiError, growthIn, homesOf, isLogName, partitionName, partitionOf } from '@commitlog/api';
 import type { CatalogLog } from '@commitlog/broker';
-import { type Broker, type LogBounds, MissingStream, type Session } from '@commitlog/broker';
-import { contentTypeOf, startOf, traitsOf } from '@commitlog/broker/internal';
+import {
+  type Broker,
+  contentTypeOf,
+  type LogBounds,
+  MissingStream,
+  type Session,
+  startOf,
+  traitsOf,
+} from '@commitlog/broker';
 import {
   type Append,
   type AppendResult,

@@ -1,6 +1,5 @@
 import type { CatalogEntry, CatalogLog, LogFork, LogStream } from '@commitlog/broker';
-import { MissingStream, type Session } from '@commitlog/broker';
-import { contentTypeOf, isForksOnly, traitsOf } from '@commitlog/broker/internal';
+import { contentTypeOf, isForksOnly, MissingStream, type Session, traitsOf } from '@commitlog/broker';
 import { type Fork, type NewStream, StreamError } from '@commitlog/http';
 import { defaultContentType, isJson, mediaTypeOf } from '@commitlog/runtime';
 import { readPage, requireReadable } from './stream-pages.js';

@@ -1,5 +1,5 @@
 import type { CatalogEntry, CatalogLog, ReadOptions, Session } from '@commitlog/broker';
-import { isBlocked, stableEndOf } from '@commitlog/broker/internal';
+import { isBlocked, stableEndOf } from '@commitlog/broker';
 import { type Page, StreamError } from '@commitlog/http';
 import { baseOffsetOf, batchBytesMaxLargest, batches, isBlank, nextOffsetOf, recordsFrom } from '@commitlog/record';
 

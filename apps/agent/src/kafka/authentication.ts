@@ -1,6 +1,6 @@
 import { anonymous, type Security } from '@commitlog/api';
 import type { Tokens, VerifiedToken } from '@commitlog/auth/server';
-import { addressText } from '@commitlog/cluster/internal';
+import { addressText } from '@commitlog/cluster';
 import { KafkaError, type Sasl } from '@commitlog/kafka';
 import type { Clock } from '@commitlog/runtime';
 import type { Identity } from '../security/grants.js';

@@ -1,8 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { ApiError } from '@commitlog/api';
 import type { ServerTls } from '@commitlog/auth/server';
-import { AgentError } from '@commitlog/cluster';
-import { addressText } from '@commitlog/cluster/internal';
+import { AgentError, addressText } from '@commitlog/cluster';
 import { type Handlers, type KafkaConnection, KafkaError, MemoryBudget, serveStream } from '@commitlog/kafka';
 import {
   answerBytesMax,

@@ -24,7 +24,7 @@ export interface CreateAgentOptions {
   readonly onFailed?: (error: unknown) => void;
   /** Called when `stop` has closed everything. */
   readonly onStopped?: () => void;
-  /** Replaces the bucket of the settings, in tests. @internal */
+  /** Replaces the bucket of the settings, in tests. */
   readonly openBucket?: AgentComponents['openBucket'];
 }
 

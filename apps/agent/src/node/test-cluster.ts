@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Group, oddUpTo, tagNames } from '@commitlog/cluster/internal';
+import { type Group, oddUpTo, tagNames } from '@commitlog/cluster';
 import { type Logger, untilAborted } from '@commitlog/runtime';
 import { freePorts } from '@commitlog/runtime/node';
 import type { Agent } from '../agent.js';

@@ -1,6 +1,6 @@
 import { sumArchives } from '@commitlog/api';
-import { type ClusterArchive, isClaimOfMove } from '@commitlog/catalog/internal';
-import type { Alarm } from '@commitlog/cluster/internal';
+import { type ClusterArchive, isClaimOfMove } from '@commitlog/catalog';
+import type { Alarm } from '@commitlog/cluster';
 import type { ArchiveStatus } from '@commitlog/replicated-log';
 import { sizeText } from '@commitlog/runtime/internal';
 import type { Registry } from 'prom-client';

@@ -1,4 +1,4 @@
-import type { Alarm } from '@commitlog/cluster/internal';
+import type { Alarm } from '@commitlog/cluster';
 import type { CarrierUsage, Housekeeper, JobCost, JobFailure, JobKind, ReplicatedLog } from '@commitlog/replicated-log';
 import { sizeText } from '@commitlog/runtime/internal';
 import type { Registry } from 'prom-client';

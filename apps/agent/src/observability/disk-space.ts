@@ -1,6 +1,6 @@
 import type { CatalogLog } from '@commitlog/broker';
-import { partitionedNameOf } from '@commitlog/broker/internal';
-import type { Alarm, AlarmLogging, AlarmWatch } from '@commitlog/cluster/internal';
+import { partitionedNameOf } from '@commitlog/broker';
+import type { Alarm, AlarmLogging, AlarmWatch } from '@commitlog/cluster';
 import type { DiskOutlook, ServedLog } from '@commitlog/replicated-log';
 import { type Clock, visitInTurns } from '@commitlog/runtime';
 import { sizeText } from '@commitlog/runtime/internal';

@@ -1,4 +1,4 @@
-import type { Alarm, AlarmLogging, AlarmWatch } from '@commitlog/cluster/internal';
+import type { Alarm, AlarmLogging, AlarmWatch } from '@commitlog/cluster';
 import type { Clock, SyncTiming } from '@commitlog/runtime';
 import { Histogram, type Registry } from 'prom-client';
 

@@ -1,5 +1,5 @@
 import type { PartitionedLog } from '@commitlog/catalog';
-import { partitionsText } from '@commitlog/catalog/internal';
+import { partitionsText } from '@commitlog/catalog';
 import { isWildcard } from '@commitlog/membership/core';
 import { connectSources, type LivePageAddress } from '@commitlog/timeline';
 import { type Asked, type BrowserAccessSettings, browserAccess } from './browser-access.js';

@@ -1,4 +1,4 @@
-import type { Alarm, AlarmWatch, LimitUse } from '@commitlog/cluster/internal';
+import type { Alarm, AlarmWatch, LimitUse } from '@commitlog/cluster';
 
 /** A node warns from this share of a limit on. */
 const warningShare = 0.8;

@@ -2,10 +2,8 @@ import type { CallObserver } from '@commitlog/api';
 import { replicationAlarms } from '@commitlog/api';
 import type { AuditTrail, ServerTls } from '@commitlog/auth/server';
 import type { NodeLogs, ThrottleObserver, WaitObserver } from '@commitlog/broker';
-import type { Gossip, SystemGroup } from '@commitlog/cluster';
-import type { Alarm, Followers, NodeLiveness } from '@commitlog/cluster/internal';
-import type { GroupCoordinator } from '@commitlog/groups';
-import type { GroupLag, PendingLetters } from '@commitlog/groups/internal';
+import type { Alarm, Followers, Gossip, NodeLiveness, SystemGroup } from '@commitlog/cluster';
+import type { GroupCoordinator, GroupLag, PendingLetters } from '@commitlog/groups';
 import type { EndedRequest } from '@commitlog/http';
 import type { KvStore } from '@commitlog/kv';
 import type { Member as GossipMember } from '@commitlog/membership';
@@ -77,7 +75,6 @@ export class Metrics {
   readonly observer: CallObserver;
   readonly observeAppend: AppendObserver;
   readonly observeWait: WaitObserver;
-  /** @internal */
   readonly observeThrottle: ThrottleObserver;
   readonly observeCompaction: CompactionObserver;
   readonly observeHttp: (request: EndedRequest) => void;

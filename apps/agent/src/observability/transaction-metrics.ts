@@ -1,4 +1,4 @@
-import type { TransactionHealth } from '@commitlog/groups/internal';
+import type { TransactionHealth } from '@commitlog/groups';
 import type { Registry } from 'prom-client';
 import { ScrapedMetrics } from './scraped-metrics.js';
 

@@ -1,10 +1,9 @@
 import { defaultLog, rehearsalId } from '@commitlog/api';
 import { peerProtocol } from '@commitlog/api/peer';
 import type { CatalogLog, LogSettings, LogStream, PartitionedLog } from '@commitlog/catalog';
-import { RestoredReplicas } from '@commitlog/catalog/internal';
-import { AgentError, DataDirectory } from '@commitlog/cluster';
-import { newId, systemId } from '@commitlog/cluster/internal';
-import { type GroupToRestore, RestoredGroups } from '@commitlog/groups/internal';
+import { RestoredReplicas } from '@commitlog/catalog';
+import { AgentError, DataDirectory, newId, systemId } from '@commitlog/cluster';
+import { type GroupToRestore, RestoredGroups } from '@commitlog/groups';
 import type { LogPosition } from '@commitlog/log';
 import type { RestoredRecords } from '@commitlog/replicated-log';
 import type { Clock, Files, Random } from '@commitlog/runtime';
@@ -59,7 +58,7 @@ export interface RestoreInit extends RecordsToRestore {
   readonly logs?: Iterable<LogToRestore> | AsyncIterable<LogToRestore>;
   /** Consumer groups. A cursor beyond the end of its log is moved to the end. */
   readonly groups?: readonly GroupToRestore[];
-  /** Without it, all records go to the disk, and no log keeps the setting `archive`. @internal */
+  /** Without it, all records go to the disk, and no log keeps the setting `archive`. */
   readonly archive?: ArchiveTarget | undefined;
 }
 

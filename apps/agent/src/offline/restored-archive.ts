@@ -1,6 +1,6 @@
 import type { Bucket, BucketComponents } from '@commitlog/bucket';
 import type { LogSettings } from '@commitlog/catalog';
-import { firstClaims, foundArchive } from '@commitlog/catalog/internal';
+import { firstClaims, foundArchive } from '@commitlog/catalog';
 import { NodeArchive, type RestoredRecords } from '@commitlog/replicated-log';
 import type { StoreContent } from './restored-store.js';
 

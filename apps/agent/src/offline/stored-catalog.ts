@@ -1,7 +1,7 @@
-import { logsIn } from '@commitlog/catalog/internal';
+import { logsIn } from '@commitlog/catalog';
 import type { Identity } from '@commitlog/cluster';
-import { setAsidePath } from '@commitlog/cluster/internal';
-import { commitsIn, type GroupToRestore, groupsIn, type StoredCommits } from '@commitlog/groups/internal';
+import { setAsidePath } from '@commitlog/cluster';
+import { commitsIn, type GroupToRestore, groupsIn, type StoredCommits } from '@commitlog/groups';
 import { readStoredState, type StoredState } from '@commitlog/kv';
 import { LogError } from '@commitlog/log';
 import type { Clock, Files } from '@commitlog/runtime';

@@ -1,5 +1,5 @@
 import type { Identity } from '@commitlog/cluster';
-import type { GroupToRestore } from '@commitlog/groups/internal';
+import type { GroupToRestore } from '@commitlog/groups';
 import { LogError } from '@commitlog/log';
 import type { StoredExtent } from '@commitlog/replicated-log';
 import type { Clock, Files } from '@commitlog/runtime';

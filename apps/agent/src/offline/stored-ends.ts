@@ -1,8 +1,7 @@
 import { defaultLog } from '@commitlog/api';
 import type { CatalogReplica } from '@commitlog/catalog';
-import { isOnlyOn } from '@commitlog/catalog/internal';
-import type { DataDirectory } from '@commitlog/cluster';
-import type { QuarantinedLog } from '@commitlog/cluster/internal';
+import { isOnlyOn } from '@commitlog/catalog';
+import type { DataDirectory, QuarantinedLog } from '@commitlog/cluster';
 import { type Configuration, membersOf, nodeOf } from '@commitlog/raft';
 import { storedConfiguration } from '@commitlog/replicated-log';
 import type { Clock, Files } from '@commitlog/runtime';

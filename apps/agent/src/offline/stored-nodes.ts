@@ -1,7 +1,7 @@
 import { defaultLog } from '@commitlog/api';
 import type { CatalogLog, PartitionedLog } from '@commitlog/catalog';
-import { logOfSetAside, readNodeJournal, setAsidePath } from '@commitlog/cluster/internal';
-import type { GroupToRestore } from '@commitlog/groups/internal';
+import { logOfSetAside, readNodeJournal, setAsidePath } from '@commitlog/cluster';
+import type { GroupToRestore } from '@commitlog/groups';
 import { LogError } from '@commitlog/log';
 import { StoredCarrier, storedExtent } from '@commitlog/replicated-log';
 import { type Clock, type Files, hasErrorCode, LockedError } from '@commitlog/runtime';

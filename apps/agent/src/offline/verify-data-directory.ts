@@ -1,4 +1,4 @@
-import { readIdentity, readNodeJournal } from '@commitlog/cluster/internal';
+import { readIdentity, readNodeJournal } from '@commitlog/cluster';
 import { type StoredJournal, verifyLog } from '@commitlog/log';
 import { FileStore } from '@commitlog/membership';
 import { SideFile } from '@commitlog/replicated-log';

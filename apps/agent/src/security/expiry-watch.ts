@@ -1,5 +1,5 @@
 import type { Validity } from '@commitlog/auth/server';
-import type { Alarm, AlarmLogging, AlarmWatch } from '@commitlog/cluster/internal';
+import type { Alarm, AlarmLogging, AlarmWatch } from '@commitlog/cluster';
 import type { Clock } from '@commitlog/runtime';
 
 type Credential = 'certificate' | 'authority' | 'revocations' | 'http';

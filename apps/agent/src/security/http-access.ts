@@ -8,7 +8,7 @@ import {
   type VerifiedToken,
 } from '@commitlog/auth/server';
 import type { Caller } from '@commitlog/broker';
-import { isIp } from '@commitlog/cluster/internal';
+import { isIp } from '@commitlog/cluster';
 import type { Caller as HttpCaller, Refusal, Visit, Visitor } from '@commitlog/http';
 import { isLoopback } from '@commitlog/membership/core';
 import type { Clock } from '@commitlog/runtime';

@@ -1,5 +1,5 @@
 import type { Tokens } from '@commitlog/auth/server';
-import type { AlarmWatch } from '@commitlog/cluster/internal';
+import type { AlarmWatch } from '@commitlog/cluster';
 
 /** Raises an alarm while the keys of the external issuer of tokens cannot be loaded. */
 export function issuerWatch(tokens: Pick<Tokens, 'issuerOutage'>): AlarmWatch {

@@ -12,8 +12,8 @@ import {
   subjectOf,
   type Tokens,
 } from '@commitlog/auth/server';
+import type { PeerCredentials } from '@commitlog/cluster';
 import { AgentError } from '@commitlog/cluster';
-import type { PeerCredentials } from '@commitlog/cluster/internal';
 import type { Logger } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
 import { type NodeSecurityComponents, type NodeTokens, openTokens } from './node-tokens.js';

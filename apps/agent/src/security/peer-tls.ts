@@ -1,6 +1,6 @@
 import { ChannelCredentials, ClientTls, type Principal } from '@commitlog/api';
 import type { Authentication, PresentedCertificate, PresentedChain, ServerTls } from '@commitlog/auth/server';
-import type { PeerCredentials } from '@commitlog/cluster/internal';
+import type { PeerCredentials } from '@commitlog/cluster';
 
 /** Without TLS, every peer is accepted. */
 export function insecurePeers(): PeerCredentials {

@@ -1,4 +1,4 @@
-import { Departure, successorOf } from '@commitlog/cluster/internal';
+import { Departure, successorOf } from '@commitlog/cluster';
 import { type MemberId, nodeOf, type RaftGroup } from '@commitlog/raft';
 import { Wakeup } from '@commitlog/runtime';
 import { nodeClock } from '@commitlog/runtime/node';

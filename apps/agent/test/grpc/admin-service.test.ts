@@ -1,5 +1,5 @@
 import { adminV1, type CallContext } from '@commitlog/api';
-import { tagNames } from '@commitlog/cluster/internal';
+import { tagNames } from '@commitlog/cluster';
 import { encodeClusterState } from '@commitlog/cluster/test/internals.js';
 import { expect, it, vi } from 'vitest';
 import { AdminService, type AdminServiceComponents } from '../../src/grpc/admin-service.js';

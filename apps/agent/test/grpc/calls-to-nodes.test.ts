@@ -1,8 +1,7 @@
 import { ApiError, type CallContext, type CallSettings, ChannelCredentials } from '@commitlog/api';
-import { memberAsker, probeSender, sealSender } from '@commitlog/catalog/internal';
+import { memberAsker, probeSender, sealSender } from '@commitlog/catalog';
 import { remoteInspector } from '@commitlog/catalog/test/internals.js';
-import { Forwarding } from '@commitlog/cluster';
-import { ofThisNode } from '@commitlog/cluster/internal';
+import { Forwarding, ofThisNode } from '@commitlog/cluster';
 import { claimSender } from '@commitlog/cluster/test/internals.js';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, test } from 'vitest';

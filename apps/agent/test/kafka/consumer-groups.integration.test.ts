@@ -1,6 +1,6 @@
 import { errorCodes, type RequestContext } from '@commitlog/kafka';
-import type { KafkaClient } from '@commitlog/kafka-broker/internal';
-import { consumerGroupHandlers, Topics } from '@commitlog/kafka-broker/internal';
+import type { KafkaClient } from '@commitlog/kafka-broker';
+import { consumerGroupHandlers, Topics } from '@commitlog/kafka-broker';
 import { TaskLimit } from '@commitlog/runtime';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
 import { consumerGroupHeartbeatV1, listGroupsV5, offsetCommitV9, offsetFetchV9 } from '@platformatic/kafka/apis';

@@ -1,7 +1,7 @@
 import { brokerWith, caller } from '@commitlog/broker/test/test-broker.js';
 import { errorCodes, type RequestContext } from '@commitlog/kafka';
-import type { GroupComponents, KafkaClient } from '@commitlog/kafka-broker/internal';
-import { groupAdministrationHandlers } from '@commitlog/kafka-broker/internal';
+import type { GroupComponents, KafkaClient } from '@commitlog/kafka-broker';
+import { groupAdministrationHandlers } from '@commitlog/kafka-broker';
 import { SimulatedClock } from '@commitlog/simulation';
 import { describe, expect, it, vi } from 'vitest';
 import { deleteGroup, resetGroup } from '../../src/console/cursors.js';

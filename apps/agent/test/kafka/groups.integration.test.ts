@@ -1,12 +1,12 @@
 import { ApiChannel, ChannelCredentials, groupsV1 } from '@commitlog/api';
 import { errorCodes } from '@commitlog/kafka';
-import { Brokers } from '@commitlog/kafka-broker';
 import {
+  Brokers,
   groupAdministrationHandlers,
   groupMemberHandlers,
   groupOffsetHandlers,
   Topics,
-} from '@commitlog/kafka-broker/internal';
+} from '@commitlog/kafka-broker';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
 import { Admin, Consumer, stringDeserializers } from '@platformatic/kafka';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';

@@ -1,6 +1,6 @@
 import { partitionOf } from '@commitlog/api';
 import type { Session } from '@commitlog/broker';
-import { refusesMisplacedKeys } from '@commitlog/catalog/internal';
+import { refusesMisplacedKeys } from '@commitlog/catalog';
 import { errorCodes } from '@commitlog/kafka';
 import { encodeBatch, isTombstone, records } from '@commitlog/record';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { rewindLogs } from '@commitlog/groups/internal';
+import { rewindLogs } from '@commitlog/groups';
 import { errorCodes } from '@commitlog/kafka';
 import { encodeBatch, stampBatch } from '@commitlog/record';
 import { nodeClock as clock, nodeFiles as files, nodeRandom as random } from '@commitlog/runtime/node';

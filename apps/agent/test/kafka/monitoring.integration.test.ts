@@ -1,6 +1,5 @@
 import { errorCodes } from '@commitlog/kafka';
-import { Brokers } from '@commitlog/kafka-broker';
-import { monitoringHandlers, Topics } from '@commitlog/kafka-broker/internal';
+import { Brokers, monitoringHandlers, Topics } from '@commitlog/kafka-broker';
 import { nodeClock } from '@commitlog/runtime/node';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { createTestCluster, type TestCluster } from '../../src/node/test-cluster.js';

@@ -1,6 +1,6 @@
 import { errorCodes } from '@commitlog/kafka';
 import type { Brokers } from '@commitlog/kafka-broker';
-import { Topics, topicAdministrationHandlers, topicConfigsHandlers } from '@commitlog/kafka-broker/internal';
+import { Topics, topicAdministrationHandlers, topicConfigsHandlers } from '@commitlog/kafka-broker';
 import { encodeBatch } from '@commitlog/record';
 import { nodeClock } from '@commitlog/runtime/node';
 import { Admin, Consumer } from '@platformatic/kafka';

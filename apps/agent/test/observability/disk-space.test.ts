@@ -1,4 +1,4 @@
-import { Alarms } from '@commitlog/cluster/internal';
+import { Alarms } from '@commitlog/cluster';
 import type { DiskOutlook } from '@commitlog/replicated-log';
 import type { Logger } from '@commitlog/runtime';
 import { SimulatedClock } from '@commitlog/simulation';

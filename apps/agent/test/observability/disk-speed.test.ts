@@ -1,4 +1,4 @@
-import { Alarms } from '@commitlog/cluster/internal';
+import { Alarms } from '@commitlog/cluster';
 import type { Logger, SyncTiming } from '@commitlog/runtime';
 import { SimulatedClock } from '@commitlog/simulation';
 import { Registry } from 'prom-client';

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { returned } from '@commitlog/catalog/test/replicas/returned-node.js';
-import { decideQuarantine } from '@commitlog/cluster/internal';
+import { decideQuarantine } from '@commitlog/cluster';
 import { componentsOn, identity } from '@commitlog/cluster/test/identity/simulated-directory.js';
 import type { SimulatedDisk } from '@commitlog/simulation';
 import { expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-import { Alarms } from '@commitlog/cluster/internal';
+import { Alarms } from '@commitlog/cluster';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import { ExpiryWatch } from '../../src/security/expiry-watch.js';

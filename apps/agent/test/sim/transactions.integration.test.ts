@@ -1,5 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
-import type { TransactionCalls } from '@commitlog/groups/internal';
+import type { TransactionCalls } from '@commitlog/groups';
 import { Sometimes } from '@commitlog/simulation';
 import { runWorld, World } from '@commitlog/simulation/cluster';
 import { expect, it } from 'vitest';

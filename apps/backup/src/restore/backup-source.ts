@@ -24,7 +24,7 @@ export interface Selection {
   readonly atMs?: number | undefined;
   /** Includes the records that a trim or retention had removed before the point. Default: false. */
   readonly allRecords?: boolean | undefined;
-  /** Leaves out what an interrupted run has added to the newest point, as `atMs` does. @internal */
+  /** Leaves out what an interrupted run has added to the newest point, as `atMs` does. */
   readonly isExact?: boolean | undefined;
 }
 

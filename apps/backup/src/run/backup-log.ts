@@ -50,7 +50,7 @@ export interface Update extends Repair {
   readonly records: number;
   /** Whether a blank was added after `listedEnd`. An earlier one may count too. */
   readonly hasBlanks: boolean;
-  /** @internal Whether transactions have written to the log recently. */
+  /** Whether transactions have written to the log recently. */
   readonly hasTransactions?: boolean | undefined;
   /** Their range. Without records, both are the end of the log. */
   readonly firstOffset: number;

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { groupKeys } from '@commitlog/groups/internal';
+import { groupKeys } from '@commitlog/groups';
 import { Sometimes } from '@commitlog/simulation';
 import { type RunComponents, runWorld, World } from '@commitlog/simulation/cluster';
 import type { RunResult } from '../run.js';

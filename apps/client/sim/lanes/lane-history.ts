@@ -11,7 +11,7 @@ import {
   slotOf,
   slotsIn,
 } from '@commitlog/api/client';
-import type { StoredCursor } from '@commitlog/groups/internal';
+import type { StoredCursor } from '@commitlog/groups';
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import type { LetterHistory } from '../letter-history.js';

@@ -40,7 +40,7 @@ import { handleProducer } from './producers.js';
 import { RoutedReading } from './routed-reading.js';
 
 /** A log with values of one type. Several handles may share their connections. */
-export class LogView<T> implements LogHandle<T> {
+class LogView<T> implements LogHandle<T> {
   readonly #scope: LogScope;
   readonly #codec: Codec<T>;
 

@@ -96,7 +96,6 @@ export class ClientTls extends ChannelCredentials {
   /**
    * Makes the TLS handshake for another protocol than gRPC, with the same checks.
    *
-   * @internal
    * @throws Error if the handshake fails, or the socket closes
    */
   secure(socket: Socket, { host, protocol }: { readonly host: string; readonly protocol: string }): Promise<TLSSocket> {

@@ -37,11 +37,7 @@ export interface CallSettings {
    * share one window. So a call that is not read holds up the others.
    */
   readonly framedTo?: string;
-  /**
-   * Any name. Each lane has a framed connection of its own, so its calls hold up no other lane.
-   *
-   * @internal
-   */
+  /** Any name. Each lane has a framed connection of its own, so its calls hold up no other lane. */
   readonly lane?: string;
 }
 

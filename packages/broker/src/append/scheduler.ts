@@ -1,5 +1,5 @@
 import { ApiError } from '@commitlog/api';
-import { logsMax } from '@commitlog/catalog/internal';
+import { logsMax } from '@commitlog/catalog';
 import { watchAbort } from '../routing/log-events.js';
 import { AppendMemory, ClientMemory } from './memory.js';
 import { ClientPace, Pacer } from './pacer.js';

@@ -1,5 +1,5 @@
 import type { Catalog, CatalogLog, PartitionedLog } from '@commitlog/catalog';
-import { isForksOnly, partitionNames } from '@commitlog/catalog/internal';
+import { isForksOnly, partitionNames } from '@commitlog/catalog';
 
 /* Finds the logs that an undeletion brings back. */
 

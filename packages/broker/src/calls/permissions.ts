@@ -1,7 +1,7 @@
 import { ApiError, partitionName, requireLogName, type Security } from '@commitlog/api';
 import { groupRuleName, subjectOf } from '@commitlog/auth/server';
 import type { Catalog, CatalogLog } from '@commitlog/catalog';
-import { partitionNames } from '@commitlog/catalog/internal';
+import { partitionNames } from '@commitlog/catalog';
 import type { Caller } from './call.js';
 import { deadLetterSourceOf, isSourceDenied, requireSource } from './source-denials.js';
 
@@ -52,7 +52,6 @@ export class Permissions {
   readonly #caller: Caller;
   readonly #security: Security;
 
-  /** @internal */
   constructor(caller: Caller, security: Security = 'insecure') {
     this.#caller = caller;
     this.#security = security;
@@ -150,7 +149,6 @@ export class Permissions {
    *
    * @param audited the action whose denial is audited, if the error does not end the client's call
    * @returns the name of the log
-   * @internal
    */
   requireUser(name: string, audited?: Action): string {
     const log = requireLogName(name);
@@ -159,14 +157,14 @@ export class Permissions {
     throw this.denied(`neither append to log "${log}" nor read it`, { log }, locatingActions);
   }
 
-  /** Audits a denial. @returns whether the log has the dead letters of a source @internal */
+  /** Audits a denial. @returns whether the log has the dead letters of a source */
   async requireSourceOf(log: CatalogLog, catalog: Catalog): Promise<boolean> {
     const source = await deadLetterSourceOf(log, catalog);
     if (source !== undefined) requireSource(this.#security, this.#caller.principal, log.name, source);
     return source !== undefined;
   }
 
-  /** Other rules apply to a new name, so only a reader may rename logs. Audits. @internal */
+  /** Other rules apply to a new name, so only a reader may rename logs. Audits. */
   requireRenaming(logs: readonly string[]): void {
     const log = logs.find((each) => !this.#caller.mayUse(each, ['consume'], true));
     if (log === undefined) return;
@@ -174,12 +172,12 @@ export class Permissions {
     throw this.denied(what, { action: 'consume', log });
   }
 
-  /** Writes a line to the audit log unless the caller may do this. @internal */
+  /** Writes a line to the audit log unless the caller may do this. */
   audit(action: Action, log: string): void {
     this.#caller.mayUse(log, [action], true);
   }
 
-  /** The denial of a name that may be that of a partitioned log. @internal */
+  /** The denial of a name that may be that of a partitioned log. */
   unusable(name: string, count?: number): ApiError {
     const log = partitionName(name, 0);
     const metadata = { log, ...(count !== undefined && { partitions: String(count) }) };
@@ -191,7 +189,6 @@ export class Permissions {
    *
    * @param what continues the sentence after `"subject" may`
    * @param actions each would have been enough for the `log` or `group` in the metadata
-   * @internal
    */
   denied(
     what: string,

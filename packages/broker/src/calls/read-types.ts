@@ -68,7 +68,7 @@ export interface Slice {
   readonly startOffset?: number;
   /** Trims or retention have removed the records before this offset. Absent if there were none. */
   readonly trimmedOffset?: number | undefined;
-  /** @internal Transactions have written to the log recently. */
+  /** Transactions have written to the log recently. */
   readonly hasTransactions?: boolean | undefined;
   /** Pass it in `from` to the call that continues. */
   readonly lineage?: string | undefined;

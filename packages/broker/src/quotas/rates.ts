@@ -51,7 +51,7 @@ export class Rates {
     this.#with = components;
   }
 
-  /** In bytes per second; `undefined` without a limit. @internal */
+  /** In bytes per second; `undefined` without a limit. */
   limitOf(kind: RateKind, subject: string): number | undefined {
     return this.#isStopped ? undefined : this.#with.rateOf?.(kind, subject);
   }
@@ -60,7 +60,6 @@ export class Rates {
    * Counts bytes. A negative number gives them back.
    *
    * @returns the time until the subject's earlier bytes are paid for, in ms
-   * @internal
    */
   charge(kind: RateKind, subject: string, bytes: number): number {
     const limit = this.limitOf(kind, subject);
@@ -75,7 +74,7 @@ export class Rates {
     return Math.max(earlierBytes / bytesPerMs, 0);
   }
 
-  /** Call this after {@link charge}. Resolves early if the signal is aborted. @internal */
+  /** Call this after {@link charge}. Resolves early if the signal is aborted. */
   pause({ kind, subject, pauseMs }: ThrottledSubject, signal: AbortSignal): Promise<void> {
     const { clock, observeThrottle } = this.#with;
     const account = this.#accounts[kind].get(subject)!;

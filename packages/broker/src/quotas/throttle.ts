@@ -65,7 +65,6 @@ export class Throttle {
   #waitingBytes = 0;
   #pausedUntilMs = Number.NEGATIVE_INFINITY;
 
-  /** @internal */
   constructor(traffic: Traffic, caller: Caller, components: { readonly rates: Rates; readonly clock: Clock }) {
     const { principal, timesForwarded } = caller;
     this.#policy = policies[traffic];

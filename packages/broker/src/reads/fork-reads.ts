@@ -1,6 +1,6 @@
 import { ApiError, offsetOutOfRange } from '@commitlog/api';
 import type { CatalogLog, LogFork } from '@commitlog/catalog';
-import { startOf } from '@commitlog/catalog/internal';
+import { startOf } from '@commitlog/catalog';
 import {
   baseOffsetOf,
   batchBytesMaxLargest,

@@ -1,8 +1,8 @@
 import { Buffer } from 'node:buffer';
 import { ApiError, partitionOf } from '@commitlog/api';
 import type { CatalogLog } from '@commitlog/catalog';
-import { partitionedNameOf } from '@commitlog/catalog/internal';
-import { ofThisNode } from '@commitlog/cluster/internal';
+import { partitionedNameOf } from '@commitlog/catalog';
+import { ofThisNode } from '@commitlog/cluster';
 import { appendTimeOf, batchBytesMaxLargest, batches, isTombstone, records } from '@commitlog/record';
 import type { ExpiredTombstones } from '@commitlog/replicated-log';
 import { sleep } from '@commitlog/runtime';

@@ -1,6 +1,6 @@
 import { ApiError, offsetOutOfRange, type Security } from '@commitlog/api';
 import type { CatalogLog, LogFork } from '@commitlog/catalog';
-import { startOf } from '@commitlog/catalog/internal';
+import { startOf } from '@commitlog/catalog';
 import type { ReadFrom, ServedLog } from '@commitlog/replicated-log';
 import type { Call, Caller } from '../calls/call.js';
 import { withCatalog } from '../calls/catalog-errors.js';

@@ -1,6 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import type { CatalogLog } from '@commitlog/catalog';
-import { startOf } from '@commitlog/catalog/internal';
+import { startOf } from '@commitlog/catalog';
 import { batchBytesMaxDefault } from '@commitlog/record';
 import type { ServedLog } from '@commitlog/replicated-log';
 import type { Clock } from '@commitlog/runtime';

@@ -1,6 +1,6 @@
 import { ApiError, partitionOf } from '@commitlog/api';
 import type { CatalogLog } from '@commitlog/catalog';
-import { keyPlacementOf, withKeyFence } from '@commitlog/catalog/internal';
+import { keyPlacementOf, withKeyFence } from '@commitlog/catalog';
 import { isLocalTombstone, isTombstone, recordsFrom } from '@commitlog/record';
 import type { ServedLog } from '@commitlog/replicated-log';
 import { bufferOf, hasErrorCode } from '@commitlog/runtime';

@@ -1,6 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import type { CatalogLog } from '@commitlog/catalog';
-import { isSealed, mayLackSeal } from '@commitlog/catalog/internal';
+import { isSealed, mayLackSeal } from '@commitlog/catalog';
 import { BatchError, isTombstone, type RecordView, records } from '@commitlog/record';
 import { isJson } from '@commitlog/runtime';
 import type { Obstacle } from '../append/wait.js';

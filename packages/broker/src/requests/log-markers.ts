@@ -1,5 +1,5 @@
 import type { Forwarding } from '@commitlog/cluster';
-import { ofThisNode } from '@commitlog/cluster/internal';
+import { ofThisNode } from '@commitlog/cluster';
 import type { Marker } from '@commitlog/replicated-log';
 import { hasErrorCode } from '@commitlog/runtime';
 import { type AppendPolicy, policies } from '../append/policy.js';

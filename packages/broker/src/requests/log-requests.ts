@@ -1,7 +1,7 @@
 import { ApiError } from '@commitlog/api';
 import { subjectOf } from '@commitlog/auth/server';
 import type { Forwarding } from '@commitlog/cluster';
-import { ofThisNode } from '@commitlog/cluster/internal';
+import { ofThisNode } from '@commitlog/cluster';
 import { BatchError, batchBytesMaxLargest } from '@commitlog/record';
 import { encodeRequest, type LogRequest, type RequestProducer, type RequestResult } from '@commitlog/replicated-log';
 import { type Clock, hasErrorCode, type Random } from '@commitlog/runtime';

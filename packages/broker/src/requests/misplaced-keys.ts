@@ -1,6 +1,6 @@
 import { ApiError, type PartitionHash, partitionOf } from '@commitlog/api';
 import type { CatalogLog } from '@commitlog/catalog';
-import { partitionedNameOf, refusesMisplacedKeys } from '@commitlog/catalog/internal';
+import { partitionedNameOf, refusesMisplacedKeys } from '@commitlog/catalog';
 import { isLocalTombstone, type RecordView } from '@commitlog/record';
 import type { Clock, Logger } from '@commitlog/runtime';
 import type { LocalAppender } from '../routing/routes.js';

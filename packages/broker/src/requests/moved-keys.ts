@@ -1,5 +1,5 @@
 import { ApiError, ancestorsOf, hasMoved, keyMoved, partitionName } from '@commitlog/api';
-import { enforcedPartitioning, partitionedNameOf } from '@commitlog/catalog/internal';
+import { enforcedPartitioning, partitionedNameOf } from '@commitlog/catalog';
 import type { RecordView } from '@commitlog/record';
 import type { ServedLog } from '@commitlog/replicated-log';
 import type { Obstacle } from '../append/wait.js';

@@ -1,8 +1,8 @@
 import { ApiError } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
 import type { CatalogLog, KeyPlacement } from '@commitlog/catalog';
-import { keyPlacementOf, partitionedNameOf } from '@commitlog/catalog/internal';
-import { ofThisNode } from '@commitlog/cluster/internal';
+import { keyPlacementOf, partitionedNameOf } from '@commitlog/catalog';
+import { ofThisNode } from '@commitlog/cluster';
 import type { RecordView } from '@commitlog/record';
 import { hasErrorCode, type Logger, mapAtOnce } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';

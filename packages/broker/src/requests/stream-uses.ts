@@ -1,5 +1,5 @@
 import type { CatalogLog } from '@commitlog/catalog';
-import { inUseMs } from '@commitlog/cluster/internal';
+import { inUseMs } from '@commitlog/cluster';
 import { type Clock, sleep, type Timer } from '@commitlog/runtime';
 
 export interface StreamUsesComponents {

@@ -1,6 +1,6 @@
 import { ApiError, homesOf, isLogName } from '@commitlog/api';
 import type { CatalogEntry, CatalogLog, LogStream, PartitionedLog } from '@commitlog/catalog';
-import { contentTypeOf, isForksOnly, isSealed, mayLackSeal, startOf } from '@commitlog/catalog/internal';
+import { contentTypeOf, isForksOnly, isSealed, mayLackSeal, startOf } from '@commitlog/catalog';
 import type { LogRequest, RequestResult, ServedLog } from '@commitlog/replicated-log';
 import { mediaTypeOf } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';
@@ -58,7 +58,6 @@ export class Streams {
   readonly #caller: Caller;
   readonly #permissions: Permissions;
 
-  /** @internal */
   constructor(caller: Caller, permissions: Permissions, components: StreamsComponents) {
     this.#caller = caller;
     this.#permissions = permissions;

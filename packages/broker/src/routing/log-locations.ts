@@ -1,6 +1,6 @@
 import { ApiError, requireLogName } from '@commitlog/api';
 import type { CatalogEntry } from '@commitlog/catalog';
-import { groupOf, logsPerTurn, parsePartition, preferredLeader } from '@commitlog/catalog/internal';
+import { groupOf, logsPerTurn, parsePartition, preferredLeader } from '@commitlog/catalog';
 import { nodeOf } from '@commitlog/raft';
 import { type Clock, Pace, type Timer } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';

@@ -1,8 +1,8 @@
 import { ApiError } from '@commitlog/api';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from '@commitlog/catalog';
-import { isPlaced, mayLackSeal, memberOf } from '@commitlog/catalog/internal';
+import { isPlaced, mayLackSeal, memberOf } from '@commitlog/catalog';
 import type { Forwarding } from '@commitlog/cluster';
-import { isReplaced, type NodeLiveness, PendingAnswers } from '@commitlog/cluster/internal';
+import { isReplaced, type NodeLiveness, PendingAnswers } from '@commitlog/cluster';
 import { membersOf, nodeOf } from '@commitlog/raft';
 import type { ServedLog } from '@commitlog/replicated-log';
 import type { Clock, Wakeup } from '@commitlog/runtime';

@@ -1,6 +1,6 @@
 import { ApiError, defaultLog, lettersNameOf, partitionName, sourceNameOf } from '@commitlog/api';
 import type { Catalog, PartitionedLog } from '@commitlog/catalog';
-import { isForksOnly, parsePartition, partitionsText } from '@commitlog/catalog/internal';
+import { isForksOnly, parsePartition, partitionsText } from '@commitlog/catalog';
 import { editDistance } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';
 import { anyAction, locatingActions } from '../calls/permissions.js';

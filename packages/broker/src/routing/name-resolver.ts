@@ -1,5 +1,5 @@
 import type { Catalog, CatalogEntry, CatalogLog, LogSettings, PartitionedLog } from '@commitlog/catalog';
-import { partitionedNameOf } from '@commitlog/catalog/internal';
+import { partitionedNameOf } from '@commitlog/catalog';
 import { withCatalog } from '../calls/catalog-errors.js';
 import { traitsOf } from '../calls/log-traits.js';
 import { type LogName, namesIn, type Permissions } from '../calls/permissions.js';
@@ -28,7 +28,6 @@ export class NameResolver {
   readonly #permissions: Permissions;
   readonly #catalog: Catalog;
 
-  /** @internal */
   constructor(permissions: Permissions, catalog: Catalog) {
     this.#permissions = permissions;
     this.#catalog = catalog;
@@ -115,7 +114,7 @@ export class NameResolver {
     return entry && partitionedNameOf(entry.log);
   }
 
-  /** Checks no permission. @internal */
+  /** Checks no permission. */
   ownerOf(name: string, freshness: Freshness): Promise<NameOwner | undefined> {
     return lookUp(freshness, async (options) => {
       const partitioned = traitsOf(name).fixed ? undefined : await this.#catalog.partitioned.find(name, options);

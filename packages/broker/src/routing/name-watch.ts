@@ -1,6 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import type { Catalog, CatalogLog } from '@commitlog/catalog';
-import { isForksOnly, isSealed, type LogChanges, mayLackSeal } from '@commitlog/catalog/internal';
+import { isForksOnly, isSealed, type LogChanges, mayLackSeal } from '@commitlog/catalog';
 import type { ServedLog } from '@commitlog/replicated-log';
 import { type Clock, repeat, untilAborted, withTimeout } from '@commitlog/runtime';
 import { withCatalog } from '../calls/catalog-errors.js';

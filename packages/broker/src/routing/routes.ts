@@ -1,6 +1,5 @@
-import type { Catalog, CatalogLog } from '@commitlog/catalog';
-import type { LogChanges } from '@commitlog/catalog/internal';
-import type { Follower } from '@commitlog/cluster/internal';
+import type { Catalog, CatalogLog, LogChanges } from '@commitlog/catalog';
+import type { Follower } from '@commitlog/cluster';
 import type { ServedLog } from '@commitlog/replicated-log';
 import type { Call } from '../calls/call.js';
 import type { LogPeer } from './log-peer.js';
@@ -67,8 +66,6 @@ export interface WantedLog extends Omit<Call, 'log'> {
   /**
    * Whether the call is needed to free disk space. Then a node whose disk is too full to follow the
    * catalog asks the catalog's leader. Default: false.
-   *
-   * @internal
    */
   readonly freesSpace?: boolean;
   /** Whether a deleted log that forks still read is found. Default: false. */

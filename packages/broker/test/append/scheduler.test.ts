@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ApiError } from '@commitlog/api';
-import { LogChanges } from '@commitlog/catalog/internal';
+import { LogChanges } from '@commitlog/catalog';
 import { Wakeup } from '@commitlog/runtime';
 import { SimulatedClock } from '@commitlog/simulation';
 import { describe, expect, it } from 'vitest';

@@ -2,7 +2,7 @@
 import { EventEmitter, on } from 'node:events';
 import { ApiError, type logV1, toStatus } from '@commitlog/api';
 import type { CatalogLog } from '@commitlog/catalog';
-import { LogChanges } from '@commitlog/catalog/internal';
+import { LogChanges } from '@commitlog/catalog';
 import { LogNodes } from '@commitlog/catalog/test/replicas/log-nodes.js';
 import { nodeOf } from '@commitlog/raft';
 import { encodeBatch } from '@commitlog/record';

@@ -1,6 +1,6 @@
 import type { CallContext } from '@commitlog/api';
 import type { CatalogLog } from '@commitlog/catalog';
-import { LogChanges } from '@commitlog/catalog/internal';
+import { LogChanges } from '@commitlog/catalog';
 import { type ReplicatedLog, ReplicatedLogError, type RequestResult } from '@commitlog/replicated-log';
 import { Wakeup } from '@commitlog/runtime';
 import { nodeClock as clock, nodeRandom as random } from '@commitlog/runtime/node';

@@ -1,4 +1,4 @@
-import { LogChanges } from '@commitlog/catalog/internal';
+import { LogChanges } from '@commitlog/catalog';
 import { LogNodes } from '@commitlog/catalog/test/replicas/log-nodes.js';
 import { KvError } from '@commitlog/kv';
 import { afterEach, expect, it } from 'vitest';

@@ -1,5 +1,5 @@
 import type { CallContext } from '@commitlog/api';
-import { LogChanges } from '@commitlog/catalog/internal';
+import { LogChanges } from '@commitlog/catalog';
 import { notFound } from '@commitlog/catalog/test/internals.js';
 import { MemoryCatalog } from '@commitlog/catalog/test/records/memory-catalog.js';
 import type { ServedLog } from '@commitlog/replicated-log';

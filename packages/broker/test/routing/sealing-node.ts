@@ -1,6 +1,5 @@
 import { featuresOf, peerProtocol } from '@commitlog/api/peer';
-import { type CatalogLog, type PendingSeal, SystemCatalog } from '@commitlog/catalog';
-import { LogChanges } from '@commitlog/catalog/internal';
+import { type CatalogLog, LogChanges, type PendingSeal, SystemCatalog } from '@commitlog/catalog';
 import { SealDelivery, Sealer, type SendSeal } from '@commitlog/catalog/test/internals.js';
 import { defaultEntry } from '@commitlog/catalog/test/logs/test-system.js';
 import type { LogNodes } from '@commitlog/catalog/test/replicas/log-nodes.js';

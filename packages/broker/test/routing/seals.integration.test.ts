@@ -1,5 +1,5 @@
 import type { CatalogLog } from '@commitlog/catalog';
-import { prefixes } from '@commitlog/catalog/internal';
+import { prefixes } from '@commitlog/catalog';
 import { LogNodes } from '@commitlog/catalog/test/replicas/log-nodes.js';
 import type { SystemStore } from '@commitlog/cluster';
 import { nodeOf } from '@commitlog/raft';

@@ -2,7 +2,7 @@ import { ApiError } from '@commitlog/api';
 import { inspectionV1 } from '@commitlog/api/peer';
 import { type Bucket, BucketError, checkAccess, probePrefix } from '@commitlog/bucket';
 import type { Forwarding } from '@commitlog/cluster';
-import { askNode, newId } from '@commitlog/cluster/internal';
+import { askNode, newId } from '@commitlog/cluster';
 import type { Clock, Random } from '@commitlog/runtime';
 import { CatalogError } from '../records/catalog-error.js';
 import type { Claims, ClaimsInit } from './claims.js';

@@ -1,5 +1,5 @@
 import type { SystemStore } from '@commitlog/cluster';
-import { pagesOf } from '@commitlog/cluster/internal';
+import { pagesOf } from '@commitlog/cluster';
 import type { Clock } from '@commitlog/runtime';
 import { decodeLog, keys, logsPerTurn, ownCopy, prefixes } from '../records/catalog-records.js';
 import type { CatalogLog } from '../records/catalog-types.js';

@@ -8,7 +8,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Bucket, BucketError, listAll, urlOf } from '@commitlog/bucket';
 import type { SystemStore } from '@commitlog/cluster';
-import { newId } from '@commitlog/cluster/internal';
+import { newId } from '@commitlog/cluster';
 import type { Clock, Random } from '@commitlog/runtime';
 import * as z from 'zod';
 import { ownCopy, textOf } from '../records/catalog-records.js';

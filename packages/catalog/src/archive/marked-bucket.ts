@@ -16,7 +16,7 @@ export async function foundArchive(bucket: Bucket, clusterId: string, signal?: A
   await putAndCompare(bucket, markerKey(clusterId), Buffer.from(text), { signal });
 }
 
-/** Whether a bucket has a cluster's marker. @throws BucketError @internal */
+/** Whether a bucket has a cluster's marker. @throws BucketError */
 export function isArchiveOf(bucket: Bucket, clusterId: string, signal: AbortSignal): Promise<boolean> {
   return hasObject(bucket, markerKey(clusterId), signal);
 }

@@ -1,5 +1,5 @@
 import type { SystemStore } from '@commitlog/cluster';
-import { pagesOf } from '@commitlog/cluster/internal';
+import { pagesOf } from '@commitlog/cluster';
 import type { KeyValue, Operation } from '@commitlog/kv';
 import type { ArchiveObjects } from '@commitlog/replicated-log';
 import type { Clock } from '@commitlog/runtime';

@@ -1,4 +1,4 @@
-import { newId } from '@commitlog/cluster/internal';
+import { newId } from '@commitlog/cluster';
 import type { Clock, Random } from '@commitlog/runtime';
 import type { CatalogLog } from '../records/catalog-types.js';
 import { defaultSettings } from './log-settings.js';

@@ -1,5 +1,5 @@
 import { defaultLog, partitionName } from '@commitlog/api';
-import { newId } from '@commitlog/cluster/internal';
+import { newId } from '@commitlog/cluster';
 import type { Random } from '@commitlog/runtime';
 import { CatalogError } from '../records/catalog-error.js';
 import { entryOf, findStored, isHidden, keys, putLog, readEntry, servedEntry } from '../records/catalog-records.js';

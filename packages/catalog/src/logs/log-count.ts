@@ -1,5 +1,5 @@
 import type { SystemStore } from '@commitlog/cluster';
-import { budgets, type LimitUse, pagesOf } from '@commitlog/cluster/internal';
+import { budgets, type LimitUse, pagesOf } from '@commitlog/cluster';
 import type { KeyValue } from '@commitlog/kv';
 import type { Clock } from '@commitlog/runtime';
 import { claimKey, type LogQuotas } from '../quotas/log-quotas.js';
@@ -20,7 +20,7 @@ export interface LogLimits {
 export interface LogCountComponents {
   readonly store: SystemStore;
   readonly clock: Clock;
-  /** Default: no quotas. @internal */
+  /** Default: no quotas. */
   readonly quotas?: LogQuotas;
 }
 
@@ -77,7 +77,7 @@ export class LogCount {
     return this.requireRoomFor(names);
   }
 
-  /** The same, but a dry run claims no part of a quota. @internal */
+  /** The same, but a dry run claims no part of a quota. */
   async requireRoomFor(
     names: readonly string[],
     { isDryRun = false }: { readonly isDryRun?: boolean | undefined } = {},
@@ -108,7 +108,7 @@ export class LogCount {
     return this.#loaded;
   }
 
-  /** The first call begins the count, and so reports too little. @internal */
+  /** The first call begins the count, and so reports too little. */
   limitUses(): LimitUse[] {
     // The next call counts again after a failure.
     this.load().catch(() => {});

@@ -1,6 +1,6 @@
 import { defaultLog } from '@commitlog/api';
 import type { SystemStore } from '@commitlog/cluster';
-import { pagesOf } from '@commitlog/cluster/internal';
+import { pagesOf } from '@commitlog/cluster';
 import type { Clock } from '@commitlog/runtime';
 import { ownCopy, prefixes } from '../records/catalog-records.js';
 

@@ -1,6 +1,6 @@
 import { defaultLog } from '@commitlog/api';
 import type { DataDirectory, Identity } from '@commitlog/cluster';
-import { newId } from '@commitlog/cluster/internal';
+import { newId } from '@commitlog/cluster';
 import type { LogPosition } from '@commitlog/log';
 import { appendTimeOf, batchBytesMaxLargest } from '@commitlog/record';
 import { RestoredCarrier, type RestoredRecords, type RestoreSettings, restoreLog } from '@commitlog/replicated-log';

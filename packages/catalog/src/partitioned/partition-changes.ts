@@ -1,5 +1,5 @@
 import { partitionName } from '@commitlog/api';
-import { pagesOf } from '@commitlog/cluster/internal';
+import { pagesOf } from '@commitlog/cluster';
 import { mediaTypeOf } from '@commitlog/runtime';
 import { type Creation, wantedPartition } from '../logs/creation.js';
 import type { DeadLetterLogs } from '../logs/dead-letter-logs.js';

@@ -7,7 +7,7 @@ import {
   partitionName,
 } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
-import { newId } from '@commitlog/cluster/internal';
+import { newId } from '@commitlog/cluster';
 import type { Random } from '@commitlog/runtime';
 import type { LogCount } from '../logs/log-count.js';
 import {

@@ -1,4 +1,4 @@
-import { pagesOf } from '@commitlog/cluster/internal';
+import { pagesOf } from '@commitlog/cluster';
 import type { LogNamesComponents } from '../logs/log-names.js';
 import { changedSettings, hasSettings, requireName, requireSettings, startsArchiving } from '../logs/log-settings.js';
 import { partitionNames } from '../logs/partitions.js';

@@ -1,4 +1,4 @@
-import { countInZone } from '@commitlog/cluster/internal';
+import { countInZone } from '@commitlog/cluster';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from '../records/catalog-types.js';
 import type { CopyLimit } from './copy-limit.js';
 import {

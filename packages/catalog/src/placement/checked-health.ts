@@ -1,6 +1,6 @@
 import { defaultLog } from '@commitlog/api';
 import type { SyncReport } from '@commitlog/cluster';
-import { systemId } from '@commitlog/cluster/internal';
+import { systemId } from '@commitlog/cluster';
 import type { Catalog, CatalogEntry } from '../records/catalog-types.js';
 import { groupOf, healthOf, isUnconfirmed, type LogsHealth } from './logs-health.js';
 import type { Nodes } from './placement.js';

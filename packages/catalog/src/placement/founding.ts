@@ -1,4 +1,4 @@
-import { newId } from '@commitlog/cluster/internal';
+import { newId } from '@commitlog/cluster';
 import type { Operation } from '@commitlog/kv';
 import type { Random } from '@commitlog/runtime';
 import { CatalogError } from '../records/catalog-error.js';

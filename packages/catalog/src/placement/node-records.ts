@@ -43,8 +43,6 @@ export class NodeRecords {
   /**
    * The zones in this node's copy of the store now. A new group needs these: with those of the last
    * refresh, it could begin with its majority in one zone.
-   *
-   * @internal
    */
   async readZones(): Promise<Zones> {
     await this.refresh();

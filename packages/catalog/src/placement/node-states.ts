@@ -1,4 +1,4 @@
-import type { NodeLiveness } from '@commitlog/cluster/internal';
+import type { NodeLiveness } from '@commitlog/cluster';
 import { type Clock, type Random, randomBelow } from '@commitlog/runtime';
 import type { NodeState, Nodes } from './placement.js';
 

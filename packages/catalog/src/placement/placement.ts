@@ -1,4 +1,4 @@
-import { countInZone, nextOdd, oddUpTo } from '@commitlog/cluster/internal';
+import { countInZone, nextOdd, oddUpTo } from '@commitlog/cluster';
 import type { CatalogEntry, CatalogReplica } from '../records/catalog-types.js';
 
 /**

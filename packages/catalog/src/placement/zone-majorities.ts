@@ -1,4 +1,4 @@
-import { type Alarm, countInZone } from '@commitlog/cluster/internal';
+import { type Alarm, countInZone } from '@commitlog/cluster';
 import type { Nodes, Zones } from './placement.js';
 
 /** With fewer zones, one of them always has the majority. */

@@ -1,5 +1,5 @@
 import type { SystemStore } from '@commitlog/cluster';
-import { newId } from '@commitlog/cluster/internal';
+import { newId } from '@commitlog/cluster';
 import type { Clock, Random } from '@commitlog/runtime';
 import { shellWord } from '@commitlog/runtime/internal';
 import { CatalogError } from '../records/catalog-error.js';

@@ -207,7 +207,7 @@ export interface Cancellation {
 export interface NameOptions extends Cancellation {
   /** Takes the name even if a deleted log with it is not sealed yet. Default: false. */
   readonly isForced?: boolean | undefined;
-  /** The log's restore is complete, so an undeletion may show it. @internal */
+  /** The log's restore is complete, so an undeletion may show it. */
   readonly isRestored?: boolean | undefined;
 }
 
@@ -225,8 +225,6 @@ export interface FindOptions {
   /**
    * With `isCurrent`, for a node whose disk is too full to follow the catalog: the leader tells
    * which log has the name. The replicas are from this node's copy, which stays old.
-   *
-   * @internal
    */
   readonly asksLeader?: boolean;
   /** Also finds a deleted log that forks still read. Default: false. */
@@ -377,7 +375,6 @@ export interface LogInBackup extends Pick<CatalogLog, 'settings' | 'stream'> {
   /** The append time of the last record, in ms since 1970. Only a compacted log needs it. */
   readonly lastAppendTimeMs: number;
   readonly isClosed: boolean;
-  /** @internal */
   readonly deadLetters?: readonly LogInBackup[];
 }
 
@@ -404,7 +401,6 @@ export interface RestoreCatalog {
   ): Promise<{
     readonly id: string;
     readonly logs: readonly CatalogLog[];
-    /** @internal */
     readonly deadLetters?: readonly CatalogLog[];
   }>;
   /**
@@ -428,7 +424,6 @@ export interface RestoreCatalog {
  */
 export interface Catalog {
   readonly partitioned: PartitionedCatalog;
-  /** @internal */
   readonly restores: RestoreCatalog;
   /** A log by its name. */
   find(name: string, options?: FindOptions): Promise<CatalogEntry | undefined>;

@@ -1,6 +1,6 @@
 import { ApiError, type replicasV1 } from '@commitlog/api';
 import type { inspectionV1 } from '@commitlog/api/peer';
-import type { NodeLiveness } from '@commitlog/cluster/internal';
+import type { NodeLiveness } from '@commitlog/cluster';
 import { type Clock, sleep } from '@commitlog/runtime';
 import type { Catalog, CatalogLog, CatalogReplica } from '../records/catalog-types.js';
 import { Differences } from './differences.js';

@@ -1,6 +1,6 @@
 import { ApiError, defaultLog, type replicasV1 } from '@commitlog/api';
 import type { SystemStore } from '@commitlog/cluster';
-import { type NodeLiveness, newId } from '@commitlog/cluster/internal';
+import { type NodeLiveness, newId } from '@commitlog/cluster';
 import type { Operation, Transaction } from '@commitlog/kv';
 import { type Clock, type Logger, type Random, sleep } from '@commitlog/runtime';
 import { notFound } from '../records/catalog-error.js';

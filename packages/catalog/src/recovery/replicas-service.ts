@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { type CallContext, type Handlers, type replicasV1, requireLogName } from '@commitlog/api';
 import { inspectionV1 } from '@commitlog/api/peer';
 import type { Forwarding } from '@commitlog/cluster';
-import { askNode } from '@commitlog/cluster/internal';
+import { askNode } from '@commitlog/cluster';
 import type { Catalog } from '../records/catalog-types.js';
 import { Inspection, type InspectionComponents, type Inspector } from './inspection.js';
 import { LogRecovery, type LogRecoveryComponents } from './log-recovery.js';

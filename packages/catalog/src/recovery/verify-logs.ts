@@ -1,5 +1,5 @@
 import { ApiError, defaultLog, type replicasV1, requireLogName } from '@commitlog/api';
-import { abortedAfter } from '@commitlog/cluster/internal';
+import { abortedAfter } from '@commitlog/cluster';
 import { sleep, untilAborted } from '@commitlog/runtime';
 import { notFound } from '../records/catalog-error.js';
 import type { Catalog, CatalogLog } from '../records/catalog-types.js';

@@ -1,4 +1,4 @@
-import type { AcceptedMark } from '@commitlog/cluster/internal';
+import type { AcceptedMark } from '@commitlog/cluster';
 import { sleep, untilAborted, withTimeout } from '@commitlog/runtime';
 import type { ContinuationComponents } from './continuation.js';
 import { ShortenedLogs, type ShortenedLogsComponents } from './shortened-logs.js';

@@ -10,7 +10,6 @@ export interface ArrivalComponents {
   readonly housekeeper: Housekeeper;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** @internal */
   readonly rules: MoveRules;
   readonly register: Pick<ReplicaRegister, 'setCaughtUp'>;
   /** The nodes of the cluster. */

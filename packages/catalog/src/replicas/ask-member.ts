@@ -1,7 +1,7 @@
 import { ApiError } from '@commitlog/api';
 import { inspectionV1 } from '@commitlog/api/peer';
 import type { Forwarding } from '@commitlog/cluster';
-import { askNode } from '@commitlog/cluster/internal';
+import { askNode } from '@commitlog/cluster';
 import type { AskMember } from './shortened-logs.js';
 
 /** Long, because cursors move back further than needed if a busy node does not answer. */

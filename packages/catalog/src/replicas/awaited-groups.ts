@@ -1,5 +1,5 @@
 import type { SystemStore } from '@commitlog/cluster';
-import { pagesOf } from '@commitlog/cluster/internal';
+import { pagesOf } from '@commitlog/cluster';
 import { type Clock, Pace, TaskLimit, untilAborted } from '@commitlog/runtime';
 import { isUnderReplicated, isVoting, spareVoters } from '../placement/logs-health.js';
 import type { Nodes } from '../placement/placement.js';

@@ -1,4 +1,4 @@
-import { type Alarm, type CompleteMark, decodeClusterState, type Group, nextOdd } from '@commitlog/cluster/internal';
+import { type Alarm, type CompleteMark, decodeClusterState, type Group, nextOdd } from '@commitlog/cluster';
 import { isJoint, membersOf, nodeOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
 import { type Clock, type Logger, sleep, untilAborted } from '@commitlog/runtime';

@@ -1,5 +1,5 @@
 import type { SystemStore } from '@commitlog/cluster';
-import { newId } from '@commitlog/cluster/internal';
+import { newId } from '@commitlog/cluster';
 import { nodeOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
 import { type Clock, type Logger, type Random, repeat, type Timer } from '@commitlog/runtime';

@@ -1,4 +1,4 @@
-import type { Group } from '@commitlog/cluster/internal';
+import type { Group } from '@commitlog/cluster';
 import { nodeOf } from '@commitlog/raft';
 import { type Random, randomBelow } from '@commitlog/runtime';
 import type { Nodes } from '../placement/placement.js';

@@ -1,5 +1,5 @@
 import type { SystemStore } from '@commitlog/cluster';
-import { pagesOf } from '@commitlog/cluster/internal';
+import { pagesOf } from '@commitlog/cluster';
 import type { ReadOptions } from '@commitlog/kv';
 import type { LogPosition } from '@commitlog/log';
 import type { SurvivingEnds } from '@commitlog/replicated-log';

@@ -1,4 +1,4 @@
-import { decisionEveryMs, type Quarantine } from '@commitlog/cluster/internal';
+import { decisionEveryMs, type Quarantine } from '@commitlog/cluster';
 import { LogError } from '@commitlog/log';
 import { ConflictError, RaftError } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
@@ -75,7 +75,7 @@ export class HostedLog {
     return this.#entry.log;
   }
 
-  /** The log with its replicas, as this node has last seen them. @internal */
+  /** The log with its replicas, as this node has last seen them. */
   get entry(): CatalogEntry {
     return this.#entry;
   }

@@ -1,5 +1,5 @@
 import type { SystemStore } from '@commitlog/cluster';
-import { revisionOf } from '@commitlog/cluster/internal';
+import { revisionOf } from '@commitlog/cluster';
 import { readCurrentLog, readReplica } from '../records/catalog-records.js';
 import type { CatalogEntry, CatalogReplica } from '../records/catalog-types.js';
 import type { CarriedIndex } from './carried-index.js';

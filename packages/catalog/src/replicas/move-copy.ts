@@ -5,7 +5,6 @@ import type { MoveLimits } from './move-rules.js';
 export interface MoveCopyComponents {
   /** The log in its carrier. */
   readonly log: CarriedLog;
-  /** @internal */
   readonly writer: MoveWriter;
   readonly housekeeper: Pick<Housekeeper, 'inTurn'>;
   /** Called with the size of each step that is on the disk. */

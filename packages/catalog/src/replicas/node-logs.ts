@@ -1,7 +1,6 @@
 import type { Features } from '@commitlog/api/peer';
-import type { SyncReport, SystemGroup, SystemStore } from '@commitlog/cluster';
-import type { LimitUse, NodeLiveness } from '@commitlog/cluster/internal';
-import { type Alarm, abortedAfter, CompleteMark, decodeClusterState, type Group } from '@commitlog/cluster/internal';
+import type { LimitUse, NodeLiveness, SyncReport, SystemGroup, SystemStore } from '@commitlog/cluster';
+import { type Alarm, abortedAfter, CompleteMark, decodeClusterState, type Group } from '@commitlog/cluster';
 import { type MemberId, membersOf, nodeOf, storageOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
 import { type Clock, repeat, type Timer } from '@commitlog/runtime';
@@ -111,11 +110,9 @@ export class NodeLogs {
   readonly sealer: Sealer;
   /** What the catalog knows about the nodes. */
   readonly nodeRecords: NodeRecords;
-  /** @internal */
   readonly quotas: QuotaRules;
   /** Whether this node has caught up in all groups, including `default` and `system`. */
   readonly catchUp: CatchUp;
-  /** @internal */
   readonly archive: ClusterArchive | undefined;
   readonly #init: NodeLogsInit;
   readonly #with: NodeLogsComponents;
@@ -218,32 +215,27 @@ export class NodeLogs {
     return this.#placer.underReplicated;
   }
 
-  /**
-   * Warnings about zones that have the majority of a group, if this node leads the catalog.
-   *
-   * @internal
-   */
+  /** Warnings about zones that have the majority of a group, if this node leads the catalog. */
   get zoneAlarms(): readonly Alarm[] {
     return this.#placer.zoneAlarms;
   }
 
-  /** A warning about unfinished restores, if this node leads the catalog. @internal */
+  /** A warning about unfinished restores, if this node leads the catalog. */
   get restoreAlarms(): readonly Alarm[] {
     return this.#placer.restoreAlarms;
   }
 
-  /** @internal */
   limitUses(): LimitUse[] {
     return this.#catalog.limitUses();
   }
 
-  /** The number of logs that count towards the quota for a pattern. @internal */
+  /** The number of logs that count towards the quota for a pattern. */
   async logsMatching(pattern: string): Promise<number> {
     await this.#count.load();
     return this.#logQuotas.usedBy(pattern);
   }
 
-  /** Whether a node was removed from the cluster. @internal */
+  /** Whether a node was removed from the cluster. */
   isRemoved(node: string): boolean {
     return this.#nodes().get(node) === 'removed';
   }

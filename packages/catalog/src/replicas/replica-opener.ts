@@ -41,9 +41,9 @@ export interface HostedLogInit {
   readonly settings: SharedLogSettings;
   /** Size up to which logs share a Raft group. Default: 0, so that each has its own. */
   readonly smallBytesMax?: number;
-  /** Replaces the defaults, so that a simulation reaches them. @internal */
+  /** Replaces the defaults, so that a simulation reaches them. */
   readonly moveLimits?: Partial<MoveLimits> | undefined;
-  /** The same for the content with which a carrier is full. @internal */
+  /** The same for the content with which a carrier is full. */
   readonly carrierCapacity?: CarrierContent | undefined;
 }
 
@@ -58,13 +58,12 @@ export interface ReplicaOpenerComponents
   readonly shared: ReplicatedLogComponents;
   readonly register: ReplicaRegister;
   readonly carried: CarriedIndex;
-  /** @internal */
   readonly rules: MoveRules;
-  /** Without it, no replica archives. @internal */
+  /** Without it, no replica archives. */
   readonly archive?: ClusterArchive;
   /** The nodes of the cluster. */
   readonly nodes: () => Nodes;
-  /** Whether a node has announced a full disk. Default: false. @internal */
+  /** Whether a node has announced a full disk. Default: false. */
   readonly isFull?: (node: string) => boolean;
   readonly metrics: { problem(kind: string): void };
   /** Called when a log has a new leader. */

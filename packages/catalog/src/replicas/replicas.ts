@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import type { SystemStore } from '@commitlog/cluster';
-import { handOverAll, leadsOthers } from '@commitlog/cluster/internal';
+import { handOverAll, leadsOthers } from '@commitlog/cluster';
 import { KvError } from '@commitlog/kv';
 import {
   type Housekeeper,
@@ -42,7 +42,7 @@ export interface ReplicasComponents
     >,
     Required<Pick<ReplicatedLogComponents, 'onProblem'>> {
   readonly quarantine: ReplicaQuarantine;
-  /** Without it, accepted replicas open as they are. @internal */
+  /** Without it, accepted replicas open as they are. */
   readonly accepted?: Pick<AcceptedReplicasComponents, 'mark' | 'askMember' | 'liveness'>;
   readonly catalog: Pick<Catalog, 'watch' | 'entries'>;
   /** Awaited before the catalog learns that a replica of this node is lost. */
@@ -172,8 +172,6 @@ export class Replicas {
   /**
    * Asks the catalog's leader about this node's logs. Call it at intervals while the disk is too
    * full to follow the catalog. Never rejects.
-   *
-   * @internal
    */
   pollLeader(): Promise<void> {
     this.#polling ??= this.#poll
@@ -293,7 +291,7 @@ export class Replicas {
     await handOverAll(groups, this.#with.clock, signal);
   }
 
-  /** Call this regularly while this node is too full to follow the catalog. @internal */
+  /** Call this regularly while this node is too full to follow the catalog. */
   yieldLeaderships(): void {
     const groups = [...this.groups()].map(([, log]) => log);
     const { nodes, isFull, random } = this.#with;

@@ -1,5 +1,5 @@
 import type { SystemStore } from '@commitlog/cluster';
-import { type Alarm, pagesOf } from '@commitlog/cluster/internal';
+import { type Alarm, pagesOf } from '@commitlog/cluster';
 import { type Clock, type Logger, Wakeup, withTimeout } from '@commitlog/runtime';
 import { entryOf, ownCopy, prefixes, readEntry, servedEntry } from '../records/catalog-records.js';
 import type { CatalogEntry } from '../records/catalog-types.js';

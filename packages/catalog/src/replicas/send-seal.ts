@@ -1,6 +1,6 @@
 import { requestsV1 } from '@commitlog/api/peer';
 import type { Forwarding } from '@commitlog/cluster';
-import { askNode, ofThisNode } from '@commitlog/cluster/internal';
+import { askNode, ofThisNode } from '@commitlog/cluster';
 import type { SendSeal } from './seal-delivery.js';
 
 const timeoutMs = 2000;

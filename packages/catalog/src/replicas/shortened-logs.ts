@@ -1,6 +1,6 @@
 import { defaultLog } from '@commitlog/api';
 import type { inspectionV1 } from '@commitlog/api/peer';
-import { type NodeLiveness, revisionOf } from '@commitlog/cluster/internal';
+import { type NodeLiveness, revisionOf } from '@commitlog/cluster';
 import { memberId, nodeOf } from '@commitlog/raft';
 import { closedMember, continueAlone, type SurvivorSettings } from '@commitlog/replicated-log';
 import { sleep, TaskLimit } from '@commitlog/runtime';

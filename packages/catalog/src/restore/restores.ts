@@ -1,5 +1,5 @@
 import { defaultLog, partitionName } from '@commitlog/api';
-import { newId, pagesOf } from '@commitlog/cluster/internal';
+import { newId, pagesOf } from '@commitlog/cluster';
 import { restoredAheadMsMax } from '@commitlog/replicated-log';
 import type { ActivationComponents } from '../logs/activation.js';
 import { namesFor } from '../logs/dead-letter-logs.js';

@@ -1,4 +1,4 @@
-import type { Alarm } from '@commitlog/cluster/internal';
+import type { Alarm } from '@commitlog/cluster';
 import { purgeCommand } from '../records/catalog-error.js';
 import type { CatalogLog } from '../records/catalog-types.js';
 import { wholeOf } from '../records/partitioned-records.js';

@@ -1,4 +1,4 @@
-import { budgets } from '@commitlog/cluster/internal';
+import { budgets } from '@commitlog/cluster';
 import { expect, test, vi } from 'vitest';
 import { SystemCatalog } from '../../src/catalog.js';
 import { LogCount, type LogLimits } from '../../src/logs/log-count.js';

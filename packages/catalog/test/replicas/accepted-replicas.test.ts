@@ -1,5 +1,5 @@
 import type { DataDirectory, SystemStore } from '@commitlog/cluster';
-import { AcceptedMark } from '@commitlog/cluster/internal';
+import { AcceptedMark } from '@commitlog/cluster';
 import { expect, it } from 'vitest';
 import type { CatalogLog } from '../../src/records/catalog-types.js';
 import { inspecting } from '../recovery/inspected-nodes.js';

@@ -1,5 +1,5 @@
+import type { Quarantine } from '@commitlog/cluster';
 import { LastUses, type SystemStore } from '@commitlog/cluster';
-import type { Quarantine } from '@commitlog/cluster/internal';
 import { CommitFile } from '@commitlog/cluster/test/internals.js';
 import type { Page, ReadOptions } from '@commitlog/kv';
 import { MemoryNetwork, RaftHost } from '@commitlog/raft';

@@ -1,5 +1,4 @@
-import { DataDirectory, type Identity } from '@commitlog/cluster';
-import { storageIdIn } from '@commitlog/cluster/internal';
+import { DataDirectory, type Identity, storageIdIn } from '@commitlog/cluster';
 import {
   componentsOn,
   crashesDuring,

@@ -1,5 +1,4 @@
-import { DataDirectory } from '@commitlog/cluster';
-import { Quarantine } from '@commitlog/cluster/internal';
+import { DataDirectory, Quarantine } from '@commitlog/cluster';
 import { componentsOn, newDisk } from '@commitlog/cluster/test/identity/simulated-directory.js';
 import { LogNodes } from './log-nodes.js';
 

@@ -52,7 +52,7 @@ export async function openNodeJournal(
   return await new Reserve(directory.path, files).spend(open);
 }
 
-/** The journal of a node, for a tool. @internal */
+/** The journal of a node, for a tool. */
 export interface NodeJournal {
   readonly journal: StoredJournal;
   /** Why logs may lack records, also after a start has set the damaged journal aside. */
@@ -62,7 +62,6 @@ export interface NodeJournal {
 /**
  * Reads the journal of a data directory, and changes nothing.
  *
- * @internal
  * @throws LogError as `readJournal` does
  */
 export async function readNodeJournal(dir: string, { files }: { readonly files: Files }): Promise<NodeJournal> {

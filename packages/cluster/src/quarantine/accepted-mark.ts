@@ -14,8 +14,6 @@ interface Content {
 /**
  * The file `ACCEPTED`: an operator has accepted a directory that may lack acknowledged records, and
  * its logs are not rewound yet.
- *
- * @internal
  */
 export class AcceptedMark {
   readonly #directory: Directory;

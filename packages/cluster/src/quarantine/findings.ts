@@ -22,11 +22,11 @@ export type QuarantineFinding = Suspect & {
   readonly foundMs: number;
   /** What was found, for people. */
   readonly message: string;
-  /** Set if the journal is missing or damaged. Otherwise another node has shown it. @internal */
+  /** Set if the journal is missing or damaged. Otherwise another node has shown it. */
   readonly isJournalLoss?: true;
 };
 
-/** A log with a replica in a directory that is in quarantine as a whole. @internal */
+/** A log with a replica in a directory that is in quarantine as a whole. */
 export interface QuarantinedLog {
   readonly name: string;
   /** The offset after its last record on this node; missing if the replica cannot be read. */
@@ -90,7 +90,7 @@ export async function readDecision(dir: string, { files }: Components): Promise<
   return JSON.parse(`${(await decisionIn(dir, files).load()) ?? '{}'}`);
 }
 
-/** `undefined` unless the node has listed them, which it does when it starts. @internal */
+/** `undefined` unless the node has listed them, which it does when it starts. */
 export async function readQuarantinedLogs(
   dir: string,
   { files }: Components,

@@ -7,8 +7,6 @@ import type { QuarantineFinding } from './findings.js';
 /**
  * Whether a node in quarantine has no other node from which it could copy its data. An older copy
  * may know none, but then another node has made the finding.
- *
- * @internal
  */
 export async function isOnlyNode(
   dir: string,

@@ -46,7 +46,6 @@ export class Quarantine {
     set: (group, member, hint) => this.#commits.set(group, member, hint),
     isInDoubt: (group, member) => this.#commits.isInDoubt(group, member) && !this.#wasAccepted(group, member),
   };
-  /** @internal */
   readonly accepted: AcceptedMark;
   readonly #commits: CommitFile;
   readonly #directory: DataDirectory;
@@ -98,7 +97,7 @@ export class Quarantine {
     return finding && `this node is in quarantine: ${finding.message}. ${this.#advice}`;
   }
 
-  /** Whether replicas of named logs are in quarantine or set aside. @internal */
+  /** Whether replicas of named logs are in quarantine or set aside. */
   get hasReplicas(): boolean {
     // `set-aside/` is listed only after the end of a finding is saved.
     return this.#findings.length > 0 || !this.#isSaved || this.#setAside.some(hasNamedLogs);
@@ -171,8 +170,6 @@ export class Quarantine {
   /**
    * Tells the operator which logs a decision about the whole directory concerns. Call this before
    * the logs are opened. A failure is only logged, because the decision must stay possible.
-   *
-   * @internal
    */
   async reportLogs(list: () => Promise<readonly QuarantinedLog[]>): Promise<void> {
     if (!this.#findings.some(({ scope }) => scope === 'directory')) return;

@@ -1,8 +1,8 @@
 import { ApiError, type groupsV1, type Principal } from '@commitlog/api';
-import { anyAction, groupActions } from '@commitlog/broker/internal';
-import { ownCopy } from '@commitlog/catalog/internal';
+import { anyAction, groupActions } from '@commitlog/broker';
+import { ownCopy } from '@commitlog/catalog';
 import type { SystemStore } from '@commitlog/cluster';
-import { pagesOf, revisionOf } from '@commitlog/cluster/internal';
+import { pagesOf, revisionOf } from '@commitlog/cluster';
 import type { KeyValue } from '@commitlog/kv';
 import { type Clock, sleep, TaskLimit, untilAborted, withTimeout } from '@commitlog/runtime';
 import type { GroupAccess } from '../logs/group-access.js';

@@ -1,8 +1,8 @@
 import { ApiError, type groupsV1, type Principal, partitionsMax, requireInteger, requireLogName } from '@commitlog/api';
 import type { CatalogLog } from '@commitlog/catalog';
-import { decodeLog, keys, ownCopy } from '@commitlog/catalog/internal';
+import { decodeLog, keys, ownCopy } from '@commitlog/catalog';
 import type { SystemStore } from '@commitlog/cluster';
-import { revisionOf } from '@commitlog/cluster/internal';
+import { revisionOf } from '@commitlog/cluster';
 import { replayGroupOf } from '@commitlog/record';
 import type { GroupAccess } from '../logs/group-access.js';
 import type { LogIndex } from '../logs/log-index.js';

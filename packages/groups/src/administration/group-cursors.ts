@@ -1,6 +1,6 @@
-import { ownCopy } from '@commitlog/catalog/internal';
+import { ownCopy } from '@commitlog/catalog';
 import type { SystemStore } from '@commitlog/cluster';
-import { pagesOf } from '@commitlog/cluster/internal';
+import { pagesOf } from '@commitlog/cluster';
 import type { Clock } from '@commitlog/runtime';
 import { CursorScan, groupKeys } from '../state/group-records.js';
 

@@ -1,5 +1,5 @@
-import { ownCopy } from '@commitlog/catalog/internal';
-import { pagesOf } from '@commitlog/cluster/internal';
+import { ownCopy } from '@commitlog/catalog';
+import { pagesOf } from '@commitlog/cluster';
 import type { ServedLog } from '@commitlog/replicated-log';
 import { CursorScan, decodeGroup, groupKeys, parseGroupKey, type StoredCursor } from '../state/group-records.js';
 import { isIdleKafkaGroup } from '../state/kafka-use.js';

@@ -1,7 +1,7 @@
 import { ApiError, cutErrorText, type groupsV1, keptJobsMax, laneKindOf, requireOffset } from '@commitlog/api';
 import { type Features, upgradeAdvice } from '@commitlog/api/peer';
 import type { Caller } from '@commitlog/broker';
-import { groupActions } from '@commitlog/broker/internal';
+import { groupActions } from '@commitlog/broker';
 import { replayGroupOf } from '@commitlog/record';
 import { shellArgument } from '@commitlog/runtime/internal';
 import type { GroupAccess } from '../logs/group-access.js';

@@ -1,5 +1,5 @@
 import { ApiError, type groupsV1, isAnyGroupName, type Principal, requireLogName } from '@commitlog/api';
-import { anyAction, groupActions } from '@commitlog/broker/internal';
+import { anyAction, groupActions } from '@commitlog/broker';
 import type { Clock } from '@commitlog/runtime';
 import type { GroupAccess } from '../logs/group-access.js';
 import type { LogIndex } from '../logs/log-index.js';

@@ -1,6 +1,6 @@
 import { lettersNameOf, partitionName, sourceNameOf } from '@commitlog/api';
 import type { CatalogLog } from '@commitlog/catalog';
-import { decodeLog, keys, ownCopy, partitionedNameOf } from '@commitlog/catalog/internal';
+import { decodeLog, keys, ownCopy, partitionedNameOf } from '@commitlog/catalog';
 import type { SystemStore } from '@commitlog/cluster';
 import { type Clock, Pace } from '@commitlog/runtime';
 import type { IndexedLog } from '../logs/log-index.js';

@@ -1,11 +1,11 @@
 import { setMaxListeners } from 'node:events';
 import { ApiError, type groupsV1, lettersNameOf, type Principal, requireOffset } from '@commitlog/api';
 import type { Broker, Caller, Session } from '@commitlog/broker';
-import { toApiError, withCatalog } from '@commitlog/broker/internal';
+import { toApiError, withCatalog } from '@commitlog/broker';
 import type { Catalog } from '@commitlog/catalog';
-import { keys, ownCopy } from '@commitlog/catalog/internal';
+import { keys, ownCopy } from '@commitlog/catalog';
 import type { SystemStore } from '@commitlog/cluster';
-import { pagesOf } from '@commitlog/cluster/internal';
+import { pagesOf } from '@commitlog/cluster';
 import {
   admitBatch,
   batchBytesMaxLargest,

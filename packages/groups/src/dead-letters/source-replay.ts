@@ -1,7 +1,7 @@
 import { ApiError, finishedIn, laneKindOf } from '@commitlog/api';
 import type { Session } from '@commitlog/broker';
 import type { Catalog } from '@commitlog/catalog';
-import { newId } from '@commitlog/cluster/internal';
+import { newId } from '@commitlog/cluster';
 import {
   BatchBuilder,
   batchBytesMaxLargest,

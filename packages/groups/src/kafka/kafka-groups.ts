@@ -32,7 +32,6 @@ const cursorBytes = 128;
 
 export interface KafkaGroupsComponents {
   readonly rounds: Rounds;
-  /** @internal */
   readonly table: Pick<TransactionTable, 'supersede'>;
   readonly index: LogIndex;
   readonly clock: Clock;

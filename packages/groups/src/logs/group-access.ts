@@ -1,6 +1,6 @@
 import { ApiError, lettersNameOf, type Principal, partitionName, type Security, sourceNameOf } from '@commitlog/api';
 import { type NameKind, subjectOf } from '@commitlog/auth/server';
-import { groupPermissionsText, isSourceDenied, partitionPermissionsText } from '@commitlog/broker/internal';
+import { groupPermissionsText, isSourceDenied, partitionPermissionsText } from '@commitlog/broker';
 import type { LogIndex } from './log-index.js';
 
 /** Decides who may do what with groups and their logs. */

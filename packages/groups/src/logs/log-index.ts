@@ -7,15 +7,7 @@ import {
   sourceNameOf,
 } from '@commitlog/api';
 import type { LogPartition } from '@commitlog/catalog';
-import {
-  decodeLog,
-  isForksOnly,
-  keys,
-  ownCopy,
-  partitionedNameOf,
-  partitionNames,
-  prefixes,
-} from '@commitlog/catalog/internal';
+import { decodeLog, isForksOnly, keys, ownCopy, partitionedNameOf, partitionNames, prefixes } from '@commitlog/catalog';
 import type { SystemStore } from '@commitlog/cluster';
 import { type KeyValue, KvError } from '@commitlog/kv';
 import { type Clock, type Logger, sleep, Wakeup } from '@commitlog/runtime';
@@ -32,7 +24,7 @@ export interface IndexedLog {
   readonly isForDeadLetters: boolean;
   /** The id of the source of a dead-letter log. */
   readonly deadLettersOf?: string | undefined;
-  /** @internal `orders.dead` for the dead letters of a partition, unless a log has that name. */
+  /** `orders.dead` for the dead letters of a partition, unless a log has that name. */
   readonly sharedName?: string | undefined;
   /** The name of the partitioned log that it belongs to, and the number of its partitions. */
   readonly partitioned?: string | undefined;
@@ -123,7 +115,7 @@ export class LogIndex {
     return awaited.map(({ index, endOffset }) => ({ log: logAt(index)!.id, endOffset }));
   }
 
-  /** @internal The ids of the partitions that had a partition's keys before it was added. */
+  /** The ids of the partitions that had a partition's keys before it was added. */
   ancestorsOf(id: string): string[] {
     return this.awaitedBy(id, () => -1).map(({ log }) => log);
   }

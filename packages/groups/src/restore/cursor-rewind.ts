@@ -1,5 +1,5 @@
 import type { SystemStore } from '@commitlog/cluster';
-import { pagesOf } from '@commitlog/cluster/internal';
+import { pagesOf } from '@commitlog/cluster';
 import { KvError } from '@commitlog/kv';
 import type { Clock } from '@commitlog/runtime';
 import {

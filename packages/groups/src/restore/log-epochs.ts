@@ -1,4 +1,4 @@
-import { ownCopy, prefixes } from '@commitlog/catalog/internal';
+import { ownCopy, prefixes } from '@commitlog/catalog';
 import type { SystemStore } from '@commitlog/cluster';
 import type { KeyValue } from '@commitlog/kv';
 import type { Clock } from '@commitlog/runtime';

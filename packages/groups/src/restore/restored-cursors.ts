@@ -35,7 +35,7 @@ export interface GroupToRestore {
   readonly restoredResults?: ReadonlyMap<string, Readonly<Record<number, number>>>;
   /** What Kafka clients have committed together with each cursor. */
   readonly metadata?: ReadonlyMap<string, string>;
-  /** @internal Which records after each cursor are finished, or wait for a retry. */
+  /** Which records after each cursor are finished, or wait for a retry. */
   readonly progress?: ReadonlyMap<string, PortableProgress>;
   /** Only Kafka clients have used the group. Its idle time begins again with the restore. */
   readonly expires?: boolean | undefined;

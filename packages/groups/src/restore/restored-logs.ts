@@ -1,7 +1,7 @@
 import type { CatalogLog } from '@commitlog/catalog';
-import { keys, ownCopy, partitionedNameOf } from '@commitlog/catalog/internal';
+import { keys, ownCopy, partitionedNameOf } from '@commitlog/catalog';
 import type { SystemStore } from '@commitlog/cluster';
-import { pagesOf } from '@commitlog/cluster/internal';
+import { pagesOf } from '@commitlog/cluster';
 import { KvError } from '@commitlog/kv';
 import {
   decodeGroup,

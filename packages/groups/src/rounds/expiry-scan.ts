@@ -1,6 +1,6 @@
-import { ownCopy } from '@commitlog/catalog/internal';
+import { ownCopy } from '@commitlog/catalog';
 import type { SystemStore } from '@commitlog/cluster';
-import { pagesOf } from '@commitlog/cluster/internal';
+import { pagesOf } from '@commitlog/cluster';
 import type { KeyValue } from '@commitlog/kv';
 import { type Clock, type Logger, repeat, type Timer } from '@commitlog/runtime';
 import { groupKeys } from '../state/group-records.js';

@@ -1,7 +1,6 @@
 import { ApiError } from '@commitlog/api';
-import type { SystemStore } from '@commitlog/cluster';
-import type { LimitUse } from '@commitlog/cluster/internal';
-import { pagesOf } from '@commitlog/cluster/internal';
+import type { LimitUse, SystemStore } from '@commitlog/cluster';
+import { pagesOf } from '@commitlog/cluster';
 import type { Operation } from '@commitlog/kv';
 import { type Clock, type Logger, Pace } from '@commitlog/runtime';
 import { isPurged, type LogIndex } from '../logs/log-index.js';
@@ -54,7 +53,6 @@ export interface RoundsComponents {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly index: Pick<LogIndex, 'get' | 'topicOf' | 'awaitedBy' | 'partitionKeyOf'>;
-  /** @internal */
   readonly table: TransactionTable;
   /** Maximum number of operations in one write. Default: 1,000. */
   readonly writeOperationsMax?: number;
@@ -168,7 +166,6 @@ export class Rounds {
     if (!(await this.#hasRoom(growth))) throw noRoom(growth);
   }
 
-  /** @internal */
   get limitUse(): LimitUse {
     const advice = (): string =>
       'At the limit, no group can be created: find unused groups with `commitlog group list`, and delete them with `commitlog group delete GROUP`.';
@@ -180,7 +177,7 @@ export class Rounds {
     };
   }
 
-  /** @internal Counts further bytes of progress, if they fit. */
+  /** Counts further bytes of progress, if they fit. */
   hasRoomForProgress(bytes: number): Promise<boolean> {
     return this.#count.hasRoom([bytes], keysMaxForProgress);
   }

@@ -1,4 +1,4 @@
-import { ownCopy } from '@commitlog/catalog/internal';
+import { ownCopy } from '@commitlog/catalog';
 import type { SystemStore } from '@commitlog/cluster';
 import { type Clock, type Logger, sleep } from '@commitlog/runtime';
 import type { LogIndex } from '../logs/log-index.js';

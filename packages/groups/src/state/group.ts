@@ -205,13 +205,13 @@ export class Group {
     return held.every(({ log, epoch, isReleased }) => isReleased || this.owns(id, log, epoch));
   }
 
-  /** @internal Whether a member has a log whose dead letters are being replayed. */
+  /** Whether a member has a log whose dead letters are being replayed. */
   hasReplay(id: string): boolean {
     for (const log of this.#members.get(id)?.logs ?? []) if (this.cursors.get(log)!.replayEnds) return true;
     return false;
   }
 
-  /** @internal The releases of a member whose kept jobs still count. */
+  /** The releases of a member whose kept jobs still count. */
   keptLogsOf(id: string): readonly { readonly logId: string; readonly epoch: number }[] {
     return [...(this.#members.get(id)?.keptLogs ?? [])].flatMap((logId) =>
       keptEpochsOf(this.cursors.get(logId)!, id).map((epoch) => ({ logId, epoch })),
@@ -219,7 +219,7 @@ export class Group {
   }
 
   /**
-   * @internal Number of further jobs that a member may keep. The members that release logs share
+   * Number of further jobs that a member may keep. The members that release logs share
    * half of the room. The rest is for releases that are on their way already.
    */
   roomForJobsOf(id: string): number {
@@ -228,7 +228,7 @@ export class Group {
     return Math.floor(this.roomForJobs / 2 / Math.max(1, this.#plan.releasingCount));
   }
 
-  /** @internal Number of further kept jobs and notes that fit. */
+  /** Number of further kept jobs and notes that fit. */
   get roomForJobs(): number {
     return this.#cursors.roomForJobs;
   }
@@ -259,7 +259,7 @@ export class Group {
     return this.#ancestors.awaitedBy(partition)[0]?.log;
   }
 
-  /** @internal Number of logs that wait because all their readers have the maximum. */
+  /** Number of logs that wait because all their readers have the maximum. */
   get unassignedCount(): number {
     return this.#plan.unassignedCount;
   }
@@ -288,7 +288,7 @@ export class Group {
     return this.#cursors.resetTargetSince(log, revision);
   }
 
-  /** @internal Moves or creates the cursor of a log without an owner. Counts nothing as skipped. */
+  /** Moves or creates the cursor of a log without an owner. Counts nothing as skipped. */
   advance(log: string, cursor: number): void {
     const stored = this.cursors.get(log);
     if (stored !== undefined && (hasOwner(stored) || stored.cursor >= cursor)) return;
@@ -296,7 +296,7 @@ export class Group {
     this.#grants.forgetStart(log);
   }
 
-  /** @internal Moves a cursor ahead for its owner, unless the log has had another epoch since. */
+  /** Moves a cursor ahead for its owner, unless the log has had another epoch since. */
   moveFor({ memberId, epoch }: CursorOwner, { log, offset }: Commit): void {
     const stored = this.cursors.get(log);
     const share = shareOf(stored, memberId);
@@ -325,7 +325,7 @@ export class Group {
     }
   }
 
-  /** @internal Adds a cursor from a backup, unless there is one, which members may have moved. */
+  /** Adds a cursor from a backup, unless there is one, which members may have moved. */
   restore(log: string, cursor: StoredCursor): void {
     if (!this.cursors.has(log)) this.#cursors.change(log, cursor);
   }
@@ -354,7 +354,7 @@ export class Group {
     }
   }
 
-  /** @internal Stores an operator's decision for the owner of a job. */
+  /** Stores an operator's decision for the owner of a job. */
   decide(log: string, job: Job, outcome: JobOutcome): void {
     this.#cursors.update(log, (stored) => withNote(stored, job, outcome));
   }

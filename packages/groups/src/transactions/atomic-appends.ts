@@ -1,7 +1,7 @@
 import { ApiError, type ApiErrorCode, type groupsV1, requireInteger } from '@commitlog/api';
 import { subjectOf } from '@commitlog/auth/server';
 import type { Appended, Broker, Caller, Session } from '@commitlog/broker';
-import { toApiError } from '@commitlog/broker/internal';
+import { toApiError } from '@commitlog/broker';
 import { setProducer } from '@commitlog/record/format';
 import { bufferOf, type Clock, Pace } from '@commitlog/runtime';
 import { requireGroupName } from '../requests.js';

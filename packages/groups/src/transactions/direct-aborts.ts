@@ -3,7 +3,7 @@
  * the coordinator's rounds, and for the recovery of a log.
  */
 import type { SystemStore } from '@commitlog/cluster';
-import { pagesOf } from '@commitlog/cluster/internal';
+import { pagesOf } from '@commitlog/cluster';
 import { randomProducerId, type Transaction } from '@commitlog/replicated-log';
 import type { Clock, Random } from '@commitlog/runtime';
 import { groupKeys } from '../state/group-records.js';

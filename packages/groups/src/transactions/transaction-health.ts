@@ -1,4 +1,4 @@
-import type { Alarm } from '@commitlog/cluster/internal';
+import type { Alarm } from '@commitlog/cluster';
 import type { Clock } from '@commitlog/runtime';
 import type { StoredTransaction } from './transaction-records.js';
 import type { TransactionTable } from './transaction-table.js';

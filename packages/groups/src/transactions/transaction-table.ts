@@ -1,5 +1,5 @@
 import type { SystemStore } from '@commitlog/cluster';
-import { budgets, pagesOf } from '@commitlog/cluster/internal';
+import { budgets, pagesOf } from '@commitlog/cluster';
 import type { Operation } from '@commitlog/kv';
 import { type Clock, visitInTurns } from '@commitlog/runtime';
 import { type Commit, jsonBytesOf } from '../state/kafka-protocol.js';

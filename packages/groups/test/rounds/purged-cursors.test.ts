@@ -1,4 +1,4 @@
-import { keys } from '@commitlog/catalog/internal';
+import { keys } from '@commitlog/catalog';
 import type { SystemStore } from '@commitlog/cluster';
 import { expect, it } from 'vitest';
 import { groupKeys } from '../../src/state/group-records.js';

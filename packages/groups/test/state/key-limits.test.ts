@@ -1,4 +1,4 @@
-import { budgets } from '@commitlog/cluster/internal';
+import { budgets } from '@commitlog/cluster';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { keysMax } from '../../src/state/key-limits.js';
 import { TestGroups } from '../groups.js';

@@ -7,7 +7,7 @@ import { Reservations } from './reservations.js';
  * has a small share.
  */
 export class MemoryBudget {
-  /** @internal For connections: decides which requests they may receive. */
+  /** For connections: decides which requests they may receive. */
   readonly reservations: Reservations;
   readonly #bytesMax: number;
   #usedBytes = 0;

@@ -71,7 +71,6 @@ export class Journal {
   #retryAtMs = Number.NEGATIVE_INFINITY;
   #isClosed = false;
 
-  /** @internal */
   constructor(directory: LogDirectory, { bytes, overlapsMin }: JournalSettings, components: JournalComponents) {
     this.#directory = directory;
     this.#halfBlocks = Math.floor(integer('bytes', bytes ?? 2 ** 25, 6 * blockBytes, 2 ** 30) / blockBytes / 2);
@@ -88,7 +87,6 @@ export class Journal {
   /**
    * Call this before a log's files are changed.
    *
-   * @internal
    * @throws LogError `settings` for a directory that is not below the journal's; `fenced`, because
    * a recovery could cut off batches that only the journal has
    */
@@ -100,14 +98,11 @@ export class Journal {
   /**
    * The id for the first segment of a new log. The journal may have batches of a deleted log in the
    * same directory, and damage may hide their release. They must not fit the new files.
-   *
-   * @internal
    */
   get unusedSegmentId(): number {
     return (this.#lastRounds?.segmentIdMax ?? 0) + 1;
   }
 
-  /** @internal */
   attach(logPath: string, storageId: string): JournaledLog {
     return new JournaledLog(logKey(storageId, this.#pathBelow(logPath)), this.#link);
   }

@@ -45,7 +45,6 @@ export class StoredJournal {
   readonly #logs: ReadonlyMap<string, readonly StoredLog[]>;
   readonly #usedBytes: number;
 
-  /** @internal */
   constructor(directory: LogDirectory, { logs = new Map(), usedBytes = 0, damage, skipped }: Found = {}) {
     this.#directory = directory;
     this.#logs = logs;
@@ -54,7 +53,7 @@ export class StoredJournal {
     this.skipped = skipped;
   }
 
-  /** @internal @returns `undefined` if there is no journal, and none is expected */
+  /** @returns `undefined` if there is no journal, and none is expected */
   static async load(directory: LogDirectory, isExpected: boolean): Promise<StoredJournal | undefined> {
     const path = directory.pathOf(journalName);
     let readError: LogError | undefined;
@@ -93,7 +92,7 @@ export class StoredJournal {
     });
   }
 
-  /** @internal A log's directory as it would be after the replay, for reading only. */
+  /** A log's directory as it would be after the replay, for reading only. */
   async directoryAt(path: string): Promise<LogDirectory> {
     const directory = new LogDirectory(path, this.#directory.files);
     const writes = await this.#writesTo(directory);

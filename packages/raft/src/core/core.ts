@@ -107,7 +107,7 @@ export class RaftCore {
     return this.#raft.isLeader;
   }
 
-  /** @internal Whether proposals must wait for a transfer of the leadership, or a slow voter. */
+  /** Whether proposals must wait for a transfer of the leadership, or a slow voter. */
   get isPaused(): boolean {
     return this.#raft.transfer !== null || isVoterLagging(this.#raft);
   }

@@ -46,9 +46,9 @@ export interface GroupLinks {
   readonly woken: () => void;
   /** The members of the group have changed. */
   readonly configured: () => void;
-  /** @internal Counts the writes of all groups. */
+  /** Counts the writes of all groups. */
   readonly disk?: DiskWatch;
-  /** @internal The commit notices of all groups. */
+  /** The commit notices of all groups. */
   readonly notices?: CommitNotices;
 }
 

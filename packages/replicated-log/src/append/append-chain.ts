@@ -10,7 +10,7 @@ export class AppendChain {
   #firstRefused = Number.POSITIVE_INFINITY;
   #term: Term | undefined;
 
-  /** @internal Adds an append. */
+  /** Adds an append. */
   add(): ChainLink {
     const place = this.#length++;
     return {
@@ -26,7 +26,7 @@ export class AppendChain {
   }
 }
 
-/** @internal One append of a chain. */
+/** One append of a chain. */
 export interface ChainLink {
   /** Notes that this append gets no entry. */
   refuse(): void;

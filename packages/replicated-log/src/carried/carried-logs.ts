@@ -37,11 +37,9 @@ export class CarriedLogState {
   /** `frozen`: nothing more is appended. `released`: its batches are gone, too. */
   stage: 'open' | 'frozen' | 'released' = 'open';
   readonly newest: NewestBatches = new NewestBatches();
-  /** @internal */
   readonly partList: PartList;
   #encodedBytesMax: number | undefined;
 
-  /** @internal */
   constructor(id: string, settings: CarriedLogsSettings, ofParts: PartListComponents) {
     this.id = id;
     this.state = new LogState(settings.producersMax);
@@ -58,7 +56,7 @@ export class CarriedLogState {
     return this.state.applied.index === 0;
   }
 
-  /** @internal Whether the group has an entry for this log. A read alone creates none. */
+  /** Whether the group has an entry for this log. A read alone creates none. */
   get hasEntries(): boolean {
     return !this.isNew || this.stage !== 'open';
   }
@@ -116,7 +114,7 @@ export class CarriedLogState {
     this.partList.dropThrough(this.state.start.index);
   }
 
-  /** @internal Applies an expiry. A frozen log keeps the state that its new group begins with. */
+  /** Applies an expiry. A frozen log keeps the state that its new group begins with. */
   expire(expiry: Expiry): void {
     if (this.stage !== 'open') return;
     this.state.expire(expiry);
@@ -190,16 +188,11 @@ export class CarriedLogs implements CarriedState {
     this.#totals = new PartTotals(rangeBytes);
   }
 
-  /** @internal */
   get totals(): PartTotals {
     return this.#totals;
   }
 
-  /**
-   * Size of everything that the group has written for its logs.
-   *
-   * @internal
-   */
+  /** Size of everything that the group has written for its logs. */
   get writtenBytes(): number {
     return this.#written;
   }
@@ -279,7 +272,6 @@ export class CarriedLogs implements CarriedState {
     return sum;
   }
 
-  /** @internal */
   expire(expiry: Expiry): void {
     for (const id of expiry.logs ?? []) {
       this.#logs.get(id)?.expire(expiry);

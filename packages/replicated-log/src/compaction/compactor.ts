@@ -68,7 +68,7 @@ export interface CompactionProgress extends CompactionStatus {
   readonly since: number;
   /** Whether everything that was committed before the first call is compacted. */
   readonly isDone: boolean;
-  /** @internal Whether the rest waits for the transaction at the stable end. */
+  /** Whether the rest waits for the transaction at the stable end. */
   readonly isBlocked?: boolean;
 }
 
@@ -125,7 +125,6 @@ export class Compactor implements Reliever {
   /** When other logs were last searched for the values that tombstones hide. */
   #searchedMs = Number.NEGATIVE_INFINITY;
 
-  /** @internal */
   constructor(
     settings: {
       readonly compaction?: CompactionSettings;
@@ -157,12 +156,10 @@ export class Compactor implements Reliever {
     });
   }
 
-  /** @internal */
   get relief(): Relief {
     return { job: 'compaction', isUnderWay: this.#job.isActive, leftOut: this.#disks.leftOut };
   }
 
-  /** @internal */
   spaceUsage(): Usage {
     return this.#disks.usage();
   }

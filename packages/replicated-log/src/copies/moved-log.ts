@@ -41,8 +41,6 @@ export async function moveLog(
 /**
  * Fills the empty storage of a founder, as {@link moveLog} describes. Most batches can be written
  * while the log still takes appends in its old group.
- *
- * @internal
  */
 export class MoveWriter {
   readonly #configuration: Configuration;

@@ -40,7 +40,6 @@ interface RestoredArchive {
   readonly objects: ArchiveObjects;
   readonly beforeTime: number;
   readonly signal?: AbortSignal;
-  /** @internal */
   readonly limits?: ArchiveLimits;
 }
 

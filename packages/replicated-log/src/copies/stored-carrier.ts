@@ -37,7 +37,7 @@ const bufferOverheadBytes = 128;
 
 /**
  * The logs that share the Raft group of a member, by their ids. The last batches count, as in
- * `isStoredClosed`.
+ * `storedCopy`.
  *
  * @throws LogError if the log cannot be read
  */
@@ -69,7 +69,7 @@ export async function* readStoredCarried(
  * open between calls.
  */
 export class StoredCarrier {
-  /** The logs by their ids. The last batches count, as in `isStoredClosed`. */
+  /** The logs by their ids. The last batches count, as in `storedCopy`. */
   readonly logs: ReadonlyMap<string, StoredCarriedLog>;
   /**
    * Whether the group's snapshot is lost. Then `logs` may lack logs, and all of its logs are

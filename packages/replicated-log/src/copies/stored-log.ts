@@ -99,17 +99,8 @@ export interface StoredState extends StateDamage {
 }
 
 /**
- * Whether a log was closed. The last batches may never have been committed: they count, as
+ * Describes the log of a member. The last batches may never have been committed: they count, as
  * `restoreLog` keeps them.
- *
- * @throws LogError if the log cannot be read
- */
-export async function isStoredClosed(member: StoredMember, components: LogStorageComponents): Promise<boolean> {
-  return (await storedCopy(member, components)).isClosed;
-}
-
-/**
- * Describes the log of a member. The last batches count, as in {@link isStoredClosed}.
  *
  * @throws LogError if the log cannot be read
  */

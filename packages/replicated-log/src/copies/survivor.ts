@@ -93,7 +93,7 @@ export async function survivingEnds(storage: LogStorage, carriesLogs: boolean): 
   return { own: storage.log.durable, carried };
 }
 
-/** Where a closed member ends, and with which group. @internal */
+/** Where a closed member ends, and with which group. */
 export interface ClosedMember {
   readonly ends: SurvivingEnds;
   /** The latest one, which may not be committed; `undefined` if the member has no entry. */
@@ -103,7 +103,6 @@ export interface ClosedMember {
 /**
  * Like {@link survivingEnds}, for a member that is not open.
  *
- * @internal
  * @throws ReplicatedLogError `damaged` if the member lacks entries; errors of `LogStorage.open`
  */
 export async function closedMember(

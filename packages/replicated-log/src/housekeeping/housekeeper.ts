@@ -51,20 +51,12 @@ export class Housekeeper {
     return this.#pace.run(request, signal, step);
   }
 
-  /**
-   * Such work notes its failures here, so that `failures` lists them.
-   *
-   * @internal
-   */
+  /** Such work notes its failures here, so that `failures` lists them. */
   newAttempts(): Attempts {
     return new Attempts(this.#with);
   }
 
-  /**
-   * Begins a list of jobs that are checked together, with one timer.
-   *
-   * @internal
-   */
+  /** Begins a list of jobs that are checked together, with one timer. */
   open(checkMs: number, owner: JobOwner = {}): Jobs {
     return new CheckedJobs(checkMs, { ...this.#with, pace: this.#pace, owner });
   }

@@ -21,7 +21,7 @@ const readBytesDefault = 64 * 1024 * 1024;
 /** Each upload holds its object twice, because it reads it back. */
 const uploadsMax = 2;
 
-/** @internal The limits, the cache and the counters that the archives of a node's logs share. */
+/** The limits, the cache and the counters that the archives of a node's logs share. */
 export class NodeArchive {
   readonly #shared: LogObjectsComponents;
 

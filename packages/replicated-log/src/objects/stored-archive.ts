@@ -19,7 +19,6 @@ interface Options {
  * after missing and damaged objects. The first batches may be before the archive's first offset.
  *
  * @throws BucketError if a request fails. An outage is never damage
- * @internal
  */
 export async function* archivedBatches(
   bucket: Bucket,

@@ -28,9 +28,9 @@ const unindexedMax = 16;
  * a clock, so all replicas have the same table after the same batch.
  */
 export class ProducerTable {
-  /** @internal Beyond this size, it drops the producer that was not seen for longest. */
+  /** Beyond this size, it drops the producer that was not seen for longest. */
   readonly sizeMax: number;
-  /** @internal Of the Kafka producers that have expired. */
+  /** Of the Kafka producers that have expired. */
   lastSequences: LastSequences = LastSequences.none;
   /** In the order in which they were last seen. Absent while empty, as in most idle logs. */
   #producers: Map<number, Producer> | undefined;
@@ -114,7 +114,7 @@ export class ProducerTable {
     this.#see(changed);
   }
 
-  /** @internal Applies an expiry. */
+  /** Applies an expiry. */
   expire(expiry: Expiry): void {
     const stopped: LastSequence[] = [];
     for (const producer of this) {

@@ -17,8 +17,6 @@ export interface ProducerBatch {
 /**
  * A class, because V8 lets object literals with the same fields share a shape. It discards the
  * compiled code of the append path whenever an unrelated literal changes that shape.
- *
- * @internal
  */
 export class PlacedBatch implements ProducerBatch {
   readonly sequence: number;
@@ -85,7 +83,7 @@ export class ProducerWindow {
     this.#packed = scratch.toString('latin1', 0, end);
   }
 
-  /** @internal A window without batches, whose first one must have this sequence. */
+  /** A window without batches, whose first one must have this sequence. */
   static before(sequence: number): ProducerWindow {
     const before = { ...nothing, sequence };
     return new ProducerWindow({ size: 0, last: before, before });
@@ -107,7 +105,7 @@ export class ProducerWindow {
     return baseOffset + count === 0 ? undefined : baseOffset + count - 1;
   }
 
-  /** @internal The time of the last batch or registration, in ms since 1970; 0 if unknown. */
+  /** The time of the last batch or registration, in ms since 1970; 0 if unknown. */
   get seenMs(): number {
     return lastIn(this.#packed).appendTime;
   }
@@ -124,7 +122,7 @@ export class ProducerWindow {
     return new ProducerWindow({ size: 0, last: before, before });
   }
 
-  /** @internal Notes the time of the registration in a window without batches. */
+  /** Notes the time of the registration in a window without batches. */
   openedAt(appendTime: number): ProducerWindow {
     const before = { ...lastIn(this.#packed), appendTime };
     return new ProducerWindow({ size: 0, last: before, before });

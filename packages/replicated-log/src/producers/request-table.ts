@@ -65,7 +65,7 @@ export class RequestTable {
     this.#isClosed = saved.isClosed ?? false;
   }
 
-  /** @internal Number of producers. */
+  /** Number of producers. */
   get size(): number {
     return this.#producers?.size ?? 0;
   }
@@ -83,7 +83,7 @@ export class RequestTable {
     return new RequestTable(this.#producersMax, this.saved);
   }
 
-  /** @internal A table to which a leader applies its proposals. It copies no producers. */
+  /** A table to which a leader applies its proposals. It copies no producers. */
   view(): RequestTable {
     const view = new RequestTable(Number.POSITIVE_INFINITY);
     view.#base = this;
@@ -136,7 +136,7 @@ export class RequestTable {
     if (close) this.#isClosed = true;
   }
 
-  /** @internal Forgets this number of producers, beginning with the least recently seen. */
+  /** Forgets this number of producers, beginning with the least recently seen. */
   forgetOldest(count: number): void {
     const kept = this.size - count;
     for (const key of this.#producers?.keys() ?? []) {

@@ -6,7 +6,7 @@
 import type { Buffer } from 'node:buffer';
 import { baseOffsetOf, isBlank, isStub, lengthOf, nextOffsetOf } from '@commitlog/record';
 
-/** @internal The part of a log in which records are counted. */
+/** The part of a log in which records are counted. */
 export interface CountedPart {
   readonly firstOffset: number;
   /** The offset after the part. It may grow during the search. */
@@ -14,7 +14,6 @@ export interface CountedPart {
   readonly read: (offset: number) => AsyncIterable<{ readonly bytes: Buffer; readonly nextOffset: number }>;
 }
 
-/** @internal */
 export interface LastRecords {
   readonly offset: number;
   /** Number of the wanted records that the part lacks. `offset` is its first one then. */
@@ -40,7 +39,7 @@ const firstStretchOffsets = 8;
  */
 const searchedBytesMax = 64 * 1024 * 1024;
 
-/** @internal Finds the offset from which on a part has `count` records. */
+/** Finds the offset from which on a part has `count` records. */
 export async function findLastRecords(count: number, part: CountedPart): Promise<LastRecords> {
   const endOffset = part.endOffset();
   let runs: readonly Run[] = [];

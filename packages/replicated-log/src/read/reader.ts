@@ -19,7 +19,6 @@ import { ReadChecks } from './read-checks.js';
 
 export interface ReaderComponents {
   readonly log: ReadableLog;
-  /** @internal */
   readonly newest: NewestBatches;
   readonly state: LogState;
   readonly group: Pick<RaftGroup, 'read'>;
@@ -29,7 +28,7 @@ export interface ReaderComponents {
   readonly reportDamage: () => void;
   /** Default: false. */
   readonly isCompacted?: () => boolean;
-  /** @internal Without them, reads of archived records fail. */
+  /** Without them, reads of archived records fail. */
   readonly objects?: ArchiveReads | undefined;
 }
 

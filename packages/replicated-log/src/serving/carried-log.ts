@@ -68,7 +68,6 @@ export class CarriedLog extends ServedLog {
     return this.#successor?.stableEndOffset ?? super.stableEndOffset;
   }
 
-  /** @internal */
   override get hasTransactions(): boolean {
     return this.#successor?.hasTransactions ?? super.hasTransactions;
   }
@@ -77,7 +76,6 @@ export class CarriedLog extends ServedLog {
     return this.#successor?.openTransactions ?? super.openTransactions;
   }
 
-  /** @internal */
   override get lastArchived(): ArchivedObject | undefined {
     return this.#successor?.lastArchived;
   }
@@ -86,17 +84,14 @@ export class CarriedLog extends ServedLog {
     return this.#successor?.archiveStatus;
   }
 
-  /** @internal */
   override archivedRanges(search: TimeSearch): ReturnType<ServedLog['archivedRanges']> {
     return this.#successor?.archivedRanges(search) ?? super.archivedRanges(search);
   }
 
-  /** @internal */
   override missingObjects(signal: AbortSignal): ReturnType<ServedLog['missingObjects']> {
     return this.#successor?.missingObjects(signal) ?? super.missingObjects(signal);
   }
 
-  /** @internal */
   override checkObjectAt(offset: number, signal: AbortSignal): ReturnType<ServedLog['checkObjectAt']> {
     return this.#successor?.checkObjectAt(offset, signal) ?? super.checkObjectAt(offset, signal);
   }
@@ -232,7 +227,7 @@ export class CarriedLog extends ServedLog {
     return MoveSource.prepare({ carried, group, log, signal });
   }
 
-  /** Reads a log that is about to move in steps, for a `MoveWriter`. @internal */
+  /** Reads a log that is about to move in steps, for a `MoveWriter`. */
   moveSource(signal: AbortSignal): MoveSource {
     const { carried, group, log } = this.#replica;
     return new MoveSource({ carried, group, log, signal });
@@ -262,7 +257,7 @@ export class CarriedLog extends ServedLog {
     this.#replica.leave();
   }
 
-  /** @internal Whether proposals depend on the tables of its state, so that these must stay. */
+  /** Whether proposals depend on the tables of its state, so that these must stay. */
   get holdsTables(): boolean {
     return this.#with.appender.holdsTablesOf(this.#replica);
   }

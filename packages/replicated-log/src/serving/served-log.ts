@@ -79,7 +79,7 @@ export interface AppendOptions {
   readonly isTransactional?: boolean | undefined;
   /** The batch is refused with `not-applied` if an earlier append of this chain was refused. */
   readonly chain?: AppendChain | undefined;
-  /** @internal Replaces the 31 above, so that a simulation reaches the end of the sequences. */
+  /** Replaces the 31 above, so that a simulation reaches the end of the sequences. */
   readonly sequenceBits?: number;
   /** Stops waiting when it is aborted. A batch that was already proposed may still be appended. */
   readonly signal?: AbortSignal | undefined;
@@ -150,9 +150,7 @@ export interface ServedLogComponents {
   readonly administration: Administration;
   /** Returns one while the log is compacted by key. */
   readonly compactor?: () => Compactor | undefined;
-  /** @internal */
   readonly objects?: ArchiveObjects | undefined;
-  /** @internal */
   readonly archiveStatus?: () => ArchiveStatus | undefined;
 }
 
@@ -186,7 +184,7 @@ export class ServedLog {
     return this.lastArchived?.nextOffset ?? this.firstOffset;
   }
 
-  /** @internal The newest object of the archive. `undefined` if no served record is archived. */
+  /** The newest object of the archive. `undefined` if no served record is archived. */
   get lastArchived(): ArchivedObject | undefined {
     return this.#with.state.archive?.objects.at(-1);
   }
@@ -212,7 +210,7 @@ export class ServedLog {
     return first && { ...transactionOf(first), firstOffset };
   }
 
-  /** @internal Whether the log still knows of a transaction. It forgets one with its producer. */
+  /** Whether the log still knows of a transaction. It forgets one with its producer. */
   get hasTransactions(): boolean {
     return this.#with.state.transactions !== undefined;
   }
@@ -270,7 +268,6 @@ export class ServedLog {
    * Ranges of archived records, with bounds as in {@link timeRangeAt}.
    *
    * @throws ReplicatedLogError `unconfirmed`, `damaged`
-   * @internal
    */
   async *archivedRanges(search: TimeSearch): AsyncGenerator<Readonly<TimeRange>, void, undefined> {
     const { archive } = this.#with.state;
@@ -282,7 +279,6 @@ export class ServedLog {
    * not download their records.
    *
    * @throws ReplicatedLogError `unconfirmed`
-   * @internal
    */
   async *missingObjects(signal: AbortSignal): AsyncGenerator<string, void, undefined> {
     const { archive } = this.#with.state;
@@ -293,7 +289,6 @@ export class ServedLog {
    * Reads the whole object with an archived offset. The result is `undefined` for a later offset.
    *
    * @throws ReplicatedLogError `unconfirmed`
-   * @internal
    */
   async checkObjectAt(offset: number, signal: AbortSignal): Promise<CheckedObject | undefined> {
     const { archive } = this.#with.state;
@@ -480,8 +475,6 @@ export class ServedLog {
   /**
    * Proposes the appends that wait, for all logs of this Raft group, as one set. Without this call,
    * that happens in a microtask. In a new term, they wait until it has begun.
-   *
-   * @internal
    */
   proposeAppends(): void {
     this.#with.appender.propose();

@@ -124,18 +124,13 @@ export class DiskBudget {
    * Keeps space for the next snapshot of a store. Only cleaning and compaction may borrow it.
    *
    * @returns the free space besides it, which is negative if the snapshot would not fit
-   * @internal
    */
   async keepFree(bytes: number, { dir, files }: DiskPlace): Promise<number> {
     this.#keptBytes = bytes;
     return ((await files.freeBytes?.(dir)) ?? Number.POSITIVE_INFINITY) - bytes;
   }
 
-  /**
-   * Call this for each log on the disk, and the result when the log closes.
-   *
-   * @internal
-   */
+  /** Call this for each log on the disk, and the result when the log closes. */
   open(user: SpaceUser): () => void {
     this.#openLogs += 1;
     if (this.#with.place !== undefined) this.#startMeasuring();
@@ -150,11 +145,7 @@ export class DiskBudget {
     };
   }
 
-  /**
-   * From now on, the disks of an open log are measured for its jobs.
-   *
-   * @internal
-   */
+  /** From now on, the disks of an open log are measured for its jobs. */
   watch(user: SpaceUser): void {
     if (!this.#users.has(user)) this.#users.set(user, { usage: undefined, peers: [] });
     this.#changed.add(user);
@@ -165,7 +156,6 @@ export class DiskBudget {
    * Call this when a log has grown, or its start or members may have changed.
    *
    * @param grownBytes `Infinity` measures all disks at once
-   * @internal
    */
   changed(user: SpaceUser, grownBytes: number): void {
     if (this.#users.has(user)) this.#changed.add(user);
@@ -180,11 +170,7 @@ export class DiskBudget {
     this.#measuring?.job.wake();
   }
 
-  /**
-   * The last measurement of this disk, or an estimate for that of another node.
-   *
-   * @internal
-   */
+  /** The last measurement of this disk, or an estimate for that of another node. */
   diskOf(node?: string): DiskSpace {
     if (node === undefined) return this.#ownDisk(this.#claims.ofRun);
     const { disk = unknownDisk, ownBytes = 0 } = this.#reports.get(node) ?? {};
@@ -198,28 +184,19 @@ export class DiskBudget {
    * Measures this disk now, and asks the other nodes if that is due. It does not wait for them.
    *
    * @param options.isUrgent whether a disk may be full within seconds
-   * @internal
    */
   async measure(user: SpaceUser, { isUrgent = false }: { readonly isUrgent?: boolean } = {}): Promise<void> {
     await this.#measureOwn(user);
     this.#askIfDue(isUrgent);
   }
 
-  /**
-   * Measures this disk, and waits for new reports of these nodes.
-   *
-   * @internal
-   */
+  /** Measures this disk, and waits for new reports of these nodes. */
   async measureWith(user: SpaceUser, nodes: readonly string[]): Promise<void> {
     await this.#measureOwn(user);
     await Promise.all(nodes.map((node) => this.#ask(node)));
   }
 
-  /**
-   * What a copy may take of this disk, by the last measurement.
-   *
-   * @internal
-   */
+  /** What a copy may take of this disk, by the last measurement. */
   availableBytes({ isUrgent, mayBorrow = false }: Pick<CopyRequest, 'isUrgent' | 'mayBorrow'>): number {
     const { freeBytes, reserveBytes, claimedBytes } = this.#ownDisk(undefined);
     return freeBytes + (mayBorrow ? reserveBytes : 0) - (isUrgent ? this.#claims.urgentBytes : claimedBytes);
@@ -230,7 +207,6 @@ export class DiskBudget {
    *
    * @param copy gets a function for the bytes that it has written, which measurements now show
    * @throws ReplicatedLogError `no-space`; the error of `copy`
-   * @internal
    */
   async withSpace<T>(
     user: SpaceUser,
@@ -258,8 +234,6 @@ export class DiskBudget {
   /**
    * Replaces the claim of this node's compaction, here and on other nodes. Their reports then show
    * all earlier claims.
-   *
-   * @internal
    */
   async claimForRun(user: SpaceUser, bytes: number, run: RunClaim): Promise<void> {
     const earlier = this.#claims.ofRun;
@@ -268,7 +242,6 @@ export class DiskBudget {
     await this.measureWith(user, run.peers);
   }
 
-  /** @internal */
   releaseRun(group: string): void {
     const claim = this.#claims.ofRun;
     if (claim?.run?.group !== group) return;
@@ -277,7 +250,6 @@ export class DiskBudget {
     void this.#measureForAll().then(() => Promise.all(peers.map((node) => this.#ask(node))));
   }
 
-  /** @internal */
   isLeftOutBy(node: string, group: string): boolean {
     return this.#claims.isLeftOutBy(node, group);
   }

@@ -15,7 +15,6 @@ export class MemberDisks {
   readonly #group: Pick<RaftGroup, 'status'>;
   readonly #budget: Pick<DiskBudget, 'diskOf'>;
 
-  /** @internal */
   constructor(group: Pick<RaftGroup, 'status'>, budget: Pick<DiskBudget, 'diskOf'>) {
     this.#group = group;
     this.#budget = budget;

@@ -37,7 +37,7 @@ const fixedBytesMax = 512;
 export interface CarriedState {
   /** @param entry the position after the batch with this record */
   apply(record: CarriedRecord, entry: LogPosition): void;
-  /** @internal Applies an expiry to the logs that it names. */
+  /** Applies an expiry to the logs that it names. */
   expire?(expiry: Expiry): void;
   /** @returns `undefined` if there are no logs */
   encode(): Buffer | undefined;
@@ -112,7 +112,7 @@ export class LogState {
     return this.#copies?.lastIndex ?? 0;
   }
 
-  /** @internal The kept entries that wait for their switch. */
+  /** The kept entries that wait for their switch. */
   get pendingParts(): readonly Part[] {
     return this.#copies?.pending?.parts ?? [];
   }
@@ -152,7 +152,7 @@ export class LogState {
     return beforeOpen.index < this.#applied.index ? beforeOpen : this.#applied;
   }
 
-  /** @internal As of the same point as `producers`. Absent in most logs. */
+  /** As of the same point as `producers`. Absent in most logs. */
   get transactions(): TransactionTable | undefined {
     return this.#transactions;
   }
@@ -170,17 +170,17 @@ export class LogState {
     return this.#requests;
   }
 
-  /** @internal Number of producers, including those of HTTP requests. */
+  /** Number of producers, including those of HTTP requests. */
   get producerCount(): number {
     return this.openedProducers + this.#tables.httpProducers;
   }
 
-  /** @internal The same without those of HTTP requests. */
+  /** The same without those of HTTP requests. */
   get openedProducers(): number {
     return this.#tables.openedProducers;
   }
 
-  /** @internal Visits every producer. The result is small, and can be kept without this state. */
+  /** Visits every producer. The result is small, and can be kept without this state. */
   get producerSummary(): ProducerSummary {
     const summary = this.#tables.producerSummary;
     const endedMs = this.#transactions?.oldestEndedMs;
@@ -229,7 +229,7 @@ export class LogState {
     else this.#applyTrim(record);
   }
 
-  /** @internal Forgets producers of this log, because of a committed entry. */
+  /** Forgets producers of this log, because of a committed entry. */
   expire(expiry: Expiry): void {
     this.#producers.expire(expiry);
     this.#requests.forgetOldest(Math.floor(this.#requests.size * (expiry.httpShare ?? 0)));
@@ -285,20 +285,19 @@ export class LogState {
     });
   }
 
-  /** @internal Keeps the tables encoded until their next use. No caller may hold one of them. */
+  /** Keeps the tables encoded until their next use. No caller may hold one of them. */
   pack(): void {
     this.#tables = this.#tables.pack();
     // A decoded state has an object for each position, also for equal ones.
     if (this.#derived.index === this.#applied.index) this.#derived = this.#applied;
   }
 
-  /** @internal Packs the tables, unless a batch was applied since the last call. */
+  /** Packs the tables, unless a batch was applied since the last call. */
   packIfIdle(): void {
     if (!this.#hasApplied) this.pack();
     this.#hasApplied = false;
   }
 
-  /** @internal */
   get isPacked(): boolean {
     return !(this.#tables instanceof LiveTables);
   }

@@ -44,7 +44,6 @@ export class NewestBatches {
    * A following reader waits at the end of the log.
    *
    * @returns a function to call when the wait ends
-   * @internal
    */
   beginWait(): () => void {
     this.#waiting += 1;
@@ -81,7 +80,6 @@ export class NewestBatches {
    * Reads as `Log.read` does, into memory that the caller owns.
    *
    * @returns `undefined` if the first batch is not cached
-   * @internal
    */
   read(
     from: { readonly index: Index } | { readonly offset: number },

@@ -172,7 +172,6 @@ export class LogStorage implements RaftStorage {
   readonly state: LogState;
   /** The logs that share the Raft group of this one. Part of `state`. */
   readonly carried: CarriedLogs;
-  /** @internal */
   readonly segmentBytes: number;
   readonly #configurations: Configurations;
   readonly #snapshots: Snapshots;
@@ -185,11 +184,7 @@ export class LogStorage implements RaftStorage {
   readonly #carriesLogs: boolean;
   /** Whether the last write or check found no space. */
   #isFull = false;
-  /**
-   * Whether this member is left out of a compaction, and so acts as if its disk were full.
-   *
-   * @internal
-   */
+  /** Whether this member is left out of a compaction, and so acts as if its disk were full. */
   staysOut: ((hasCopy: boolean) => boolean) | undefined;
   #snapshotProblem: RaftError | undefined;
 
@@ -463,11 +458,7 @@ export class LogStorage implements RaftStorage {
     return await this.#reserve.surplusBytes();
   }
 
-  /**
-   * What can be written before the disk counts as full, and what copies may take after that.
-   *
-   * @internal
-   */
+  /** What can be written before the disk counts as full, and what copies may take after that. */
   async measure(): Promise<{ readonly freeBytes: number; readonly reserveBytes: number }> {
     const freeBytes = Math.max(0, (await this.#reserve.freeBytes()) - this.#roomBytes);
     return { freeBytes, reserveBytes: await this.#reserve.surplusBytes() };

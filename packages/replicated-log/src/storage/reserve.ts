@@ -89,29 +89,19 @@ export class Reserve {
   /**
    * Whether the reserve is larger than its own purposes need. Compaction and cleaning may borrow
    * the surplus, because they free as much as they write.
-   *
-   * @internal
    */
   get hasSurplus(): boolean {
     return this.#wholeBytes > this.#neededBytes;
   }
 
-  /**
-   * The part of the surplus that is not spent.
-   *
-   * @internal
-   */
+  /** The part of the surplus that is not spent. */
   async surplusBytes(): Promise<number> {
     if (!this.hasSurplus) return 0;
     const bytes = this.#isWhole ? this.#wholeBytes : await this.#turns.run(() => this.#withFile((file) => file.size()));
     return Math.max(0, bytes - this.#neededBytes);
   }
 
-  /**
-   * Like {@link spend}, but releases only the surplus.
-   *
-   * @internal
-   */
+  /** Like {@link spend}, but releases only the surplus. */
   lend<T>(bytes: number, write: () => Promise<T>): Promise<T> {
     return this.#spend(write, () => this.#giveUpPiece(this.#neededBytes, 0, bytes));
   }
