@@ -49,7 +49,7 @@ const all: ViteUserConfig = defineConfig({
     reporters: ['minimal', new Progress(), new TestResults({})],
     sequence: { sequencer: ServersFirst },
     projects: [
-      project('waiting', waiting, { maxWorkers: Math.min(cores + 2, 8) }),
+      project('waiting', waiting, { maxWorkers: Math.min(cores + 1, 8) }),
       project('computing', computing, { maxWorkers: Math.min(cores, 4) }),
       project('isolated', isolated, { maxWorkers: Math.min(cores, 4), isolate: true }),
     ],
