@@ -1,7 +1,6 @@
 import type { Http2SecureServer, ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
 import { ConnectionLimit } from '@commitlog/runtime';
-import { paceHandshakes } from '@commitlog/runtime/internal';
 import cors from '@fastify/cors';
 import { errorCodes, type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify';
 import { bodyMsMax } from './body.js';
@@ -50,7 +49,6 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
     connectionsMax: Math.min(Math.ceil(admitted.connectionsMax * refusedShare), 100),
   });
   const server = createServer(settings);
-  if (settings.tls !== undefined) paceHandshakes(server.server, idleMsMax, (work) => clock.after(0, work));
   const connections = new Set<Socket>();
   const sessions = new Set<ServerHttp2Session>();
   const routes = new StreamRoutes(settings, components);

@@ -1,6 +1,5 @@
 import type { Http2Server, IncomingHttpHeaders, ServerHttp2Session, ServerOptions, Settings } from 'node:http2';
-import { type PeerCertificate, type TLSSocket, Server as TlsServer } from 'node:tls';
-import { paceHandshakes } from '@commitlog/runtime/internal';
+import type { PeerCertificate, TLSSocket } from 'node:tls';
 import { type ServerOptions as GrpcServerOptions, Server, type ServerCredentials } from '@grpc/grpc-js';
 import { requireCallInternals } from './base-call.js';
 import type { Connections } from './connections.js';
@@ -54,7 +53,6 @@ export function createGrpcServer(limits: Required<Limits>, components: GrpcServe
     // Without a listener, an error of the socket would end the process.
     http2Server.on('error', onError);
     contain(http2Server, onError);
-    if (http2Server instanceof TlsServer) paceHandshakes(http2Server, limits.prefaceMs, setImmediate);
     routeProtocols(http2Server, limits.prefaceMs, protocols);
     http2Server.on('secureConnection', rememberCertificate);
     connections.watch(http2Server);
