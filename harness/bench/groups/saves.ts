@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ChannelCredentials } from '@commitlog/api/client';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
-import { ClientScope } from '../../../apps/client/src/connection/client-scope.js';
+import { ClientScope } from '../../../apps/client/src/connection/scopes.js';
 import { ConnectedWorld } from '../../../apps/client/src/group/connected-world.js';
 import { type LogWork, Member } from '../../../apps/client/src/group/membership/member.js';
 import { GroupSyncs } from '../../../apps/client/src/group/membership/syncs.js';

@@ -1,6 +1,6 @@
 import { addressesOf } from '@commitlog/agent/sim/network/gossip.js';
 import { ChannelCredentials } from '@commitlog/api/client';
-import { ClientScope } from '../../src/connection/client-scope.js';
+import { ClientScope } from '../../src/connection/scopes.js';
 import { CommitlogError } from '../../src/errors.js';
 import { Client as CommitlogClient } from '../../src/handles/client.js';
 import { bytes } from '../../src/public/codec.js';

@@ -2,7 +2,7 @@ import { ApiError } from '@commitlog/api/client';
 import { Backoff, sleep } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { aborted, closed, isPassing, toCommitlogError } from '../failures.js';
-import type { ClientScope } from './client-scope.js';
+import type { ClientScope } from './scopes.js';
 
 /** Fields of a request that make it conditional. */
 export interface Condition {

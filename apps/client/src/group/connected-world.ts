@@ -1,7 +1,7 @@
 import { ApiError, type groupsV1 } from '@commitlog/api/client';
 import type { RecordInput, RecordView } from '@commitlog/record';
 import { type Clock, isJson, type Random } from '@commitlog/runtime';
-import type { ClientScope } from '../connection/client-scope.js';
+import type { ClientScope } from '../connection/scopes.js';
 import { CommitlogError } from '../errors.js';
 import { isPassing, toCommitlogError } from '../failures.js';
 import { findLog } from '../logs/log-lookup.js';

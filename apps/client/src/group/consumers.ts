@@ -1,4 +1,4 @@
-import type { ClientScope } from '../connection/client-scope.js';
+import type { ClientScope } from '../connection/scopes.js';
 import { closed } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import type { Consumer, WorkerSettings } from '../public/consumer.js';

@@ -10,7 +10,7 @@ import {
 import { sleep } from '@commitlog/runtime';
 import { shellArgument } from '@commitlog/runtime/internal';
 import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition } from '../connection/any-server.js';
-import type { ClientScope } from '../connection/client-scope.js';
+import type { ClientScope } from '../connection/scopes.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
 import { expandLetters } from '../logs/partition-letters.js';

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import type { groupsV1 } from '@commitlog/api/client';
 import { askAnyServer } from '../connection/any-server.js';
-import type { ClientScope } from '../connection/client-scope.js';
+import type { ClientScope } from '../connection/scopes.js';
 import { invalid } from '../failures.js';
 import { requireOptions } from '../public/known-options.js';
 import type {

@@ -2,7 +2,7 @@ import type { logV1 } from '@commitlog/api/client';
 import { isLogName, logNameProblem } from '@commitlog/api/client';
 import type { Cluster } from '../cluster/directory.js';
 import { askAnyServer } from '../connection/any-server.js';
-import type { ClientScope } from '../connection/client-scope.js';
+import type { ClientScope } from '../connection/scopes.js';
 import { closed, invalidCall } from '../failures.js';
 import { consumersOf } from '../group/consumers.js';
 import { GroupsClient } from '../group/groups-client.js';

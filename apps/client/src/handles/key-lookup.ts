@@ -3,7 +3,7 @@ import { inspect } from 'node:util';
 import { appendTimeOf, isTombstone, records, termOf } from '@commitlog/record';
 import { bufferOf, untilAborted } from '@commitlog/runtime';
 import { askAnyServer } from '../connection/any-server.js';
-import type { ClientScope } from '../connection/client-scope.js';
+import type { ClientScope } from '../connection/scopes.js';
 import { aborted, invalidCall } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import type { FoundRecord, LookupOptions } from '../public/commitlog.js';

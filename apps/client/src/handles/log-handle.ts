@@ -2,7 +2,7 @@ import { hasErrorCode } from '@commitlog/runtime';
 import { recordsOf } from '../append/batch-records.js';
 import { LogRouter } from '../append/log-router.js';
 import type { Cluster } from '../cluster/directory.js';
-import type { LogScope } from '../connection/log-scope.js';
+import type { LogScope } from '../connection/scopes.js';
 import { CommitlogError } from '../errors.js';
 import { closed, invalidCall, namesPartitions } from '../failures.js';
 import { consumersOf } from '../group/consumers.js';

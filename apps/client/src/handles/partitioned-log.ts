@@ -1,7 +1,7 @@
 import type { PartitionHash } from '@commitlog/api/client';
 import { optionalKey, recordsOf, requireKey } from '../append/batch-records.js';
 import type { Placed } from '../append/key-router.js';
-import type { LogScope } from '../connection/log-scope.js';
+import type { LogScope } from '../connection/scopes.js';
 import { closed, invalidCall } from '../failures.js';
 import { type Codec, requireCodec } from '../public/codec.js';
 import type {

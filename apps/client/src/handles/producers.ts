@@ -1,6 +1,5 @@
 import { LogProducer, type ProducerSender } from '../append/log-producer.js';
-import type { ClientScope } from '../connection/client-scope.js';
-import type { LogScope } from '../connection/log-scope.js';
+import type { ClientScope, LogScope } from '../connection/scopes.js';
 import { closed, writesFailed } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import type { Producer, ProducerSettings } from '../public/producer.js';

@@ -1,7 +1,7 @@
 import type { BlockingTransaction } from '@commitlog/api/client';
 import type { CompactionView } from '@commitlog/record';
 import { untilAborted } from '@commitlog/runtime';
-import type { LogScope } from '../connection/log-scope.js';
+import type { LogScope } from '../connection/scopes.js';
 import type { CommitlogError } from '../errors.js';
 import { aborted, closed, invalidCall, namesPartitions } from '../failures.js';
 import { findLetters, mayNameLetters, type PartitionLetters } from '../logs/partition-letters.js';

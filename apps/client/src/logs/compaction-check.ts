@@ -1,5 +1,5 @@
 import { type Partitioning, partitionName } from '@commitlog/api/client';
-import type { ClientScope } from '../connection/client-scope.js';
+import type { ClientScope } from '../connection/scopes.js';
 import { findLog } from './log-lookup.js';
 import type { OpenPartitions } from './partitions-client.js';
 

@@ -3,7 +3,7 @@ import { inspect, isDeepStrictEqual } from 'node:util';
 import { decodeBlocking } from '@commitlog/api/client';
 import { Backoff, sleep, TaskLimit, untilAborted } from '@commitlog/runtime';
 import { askAnyServer } from '../connection/any-server.js';
-import type { ClientScope } from '../connection/client-scope.js';
+import type { ClientScope } from '../connection/scopes.js';
 import { CommitlogError } from '../errors.js';
 import { aborted, invalid } from '../failures.js';
 import type { CompactedLog, CompactionRun, CompactOptions, LogDescription, LogDetails } from '../public/logs.js';

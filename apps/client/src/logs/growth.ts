@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import type { logsV1 } from '@commitlog/api/client';
 import type { CallTimeout } from '../connection/any-server.js';
-import type { ClientScope } from '../connection/client-scope.js';
+import type { ClientScope } from '../connection/scopes.js';
 import { invalid } from '../failures.js';
 import type { LogChange, LogDescription } from '../public/logs.js';
 import { type ChangeRequest, changeLog, type LogKind, partitionedLogs } from './log-kinds.js';

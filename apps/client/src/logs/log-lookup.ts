@@ -1,6 +1,6 @@
 import type { logsV1 } from '@commitlog/api/client';
 import { type AnyServerOptions, askAnyServer } from '../connection/any-server.js';
-import type { ClientScope } from '../connection/client-scope.js';
+import type { ClientScope } from '../connection/scopes.js';
 
 /**
  * The log that has this name now, if the client may use it. `DescribeLog` would need the permission

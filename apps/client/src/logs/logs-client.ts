@@ -2,7 +2,7 @@ import { inspect } from 'node:util';
 import type { logsV1, RestoreCalls } from '@commitlog/api/client';
 import { hasErrorCode } from '@commitlog/runtime';
 import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition } from '../connection/any-server.js';
-import type { ClientScope } from '../connection/client-scope.js';
+import type { ClientScope } from '../connection/scopes.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
 import { ageMsOf, msOf } from '../public/duration.js';

@@ -1,7 +1,6 @@
 import { type PartitionLayout, sourceNameOf } from '@commitlog/api/client';
 import { hasErrorCode, sleep } from '@commitlog/runtime';
-import type { ClientScope } from '../connection/client-scope.js';
-import type { LogScope } from '../connection/log-scope.js';
+import type { ClientScope, LogScope } from '../connection/scopes.js';
 import type { LogDescription } from '../public/logs.js';
 import { findLog } from './log-lookup.js';
 import { LogsClient } from './logs-client.js';

@@ -1,7 +1,7 @@
 import { ApiError } from '@commitlog/api/client';
 import { sleep } from '@commitlog/runtime';
 import { askAnyServer, type CallTimeout } from '../connection/any-server.js';
-import type { ClientScope } from '../connection/client-scope.js';
+import type { ClientScope } from '../connection/scopes.js';
 import { isPassing, toCommitlogError } from '../failures.js';
 import { describePartitioned, isMissingOrDenied, type OpenPartitions, wholePartitions } from './partitions-client.js';
 

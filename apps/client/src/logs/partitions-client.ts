@@ -10,7 +10,7 @@ import {
   partitionsMax,
 } from '@commitlog/api/client';
 import { askAnyServer, type CallTimeout } from '../connection/any-server.js';
-import type { ClientScope } from '../connection/client-scope.js';
+import type { ClientScope } from '../connection/scopes.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
 import type { AdoptOptions, NewLogSettings, PartitionedLogSettings } from '../public/logs.js';

@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
 import { askAnyServer, type CallTimeout } from '../connection/any-server.js';
-import type { ClientScope } from '../connection/client-scope.js';
+import type { ClientScope } from '../connection/scopes.js';
 import { invalid } from '../failures.js';
 import { requireWithin } from '../public/options.js';
 import type { QuotaKind, QuotaList, Quotas, ThrottledSubject } from '../public/quotas.js';

@@ -1,6 +1,6 @@
 import type { RestoreCall, RestoreCalls } from '@commitlog/api/client';
 import { askAnyServer, type CallTimeout } from '../connection/any-server.js';
-import type { ClientScope } from '../connection/client-scope.js';
+import type { ClientScope } from '../connection/scopes.js';
 
 /** Time that an attempt gets for each partition, in addition to its share of the deadline. */
 const partitionMs = 100;

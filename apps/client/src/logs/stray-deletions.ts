@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { hasErrorCode, TaskLimit, untilAborted } from '@commitlog/runtime';
 import { askAnyServer } from '../connection/any-server.js';
-import type { ClientScope } from '../connection/client-scope.js';
+import type { ClientScope } from '../connection/scopes.js';
 import { CommitlogError } from '../errors.js';
 import { aborted } from '../failures.js';
 import type { AppendStray, DeletedStrays } from '../public/commitlog.js';

@@ -2,7 +2,7 @@ import { hostname } from 'node:os';
 import { inspect } from 'node:util';
 import { ChannelCredentials, ClientTls, pemFiles, type TlsMaterial } from '@commitlog/api/client';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
-import { ClientScope } from '../connection/client-scope.js';
+import { ClientScope } from '../connection/scopes.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
 import { Client } from '../handles/client.js';

@@ -1,8 +1,7 @@
 import { partitionName } from '@commitlog/api/client';
 import { KeyRouter } from '../append/key-router.js';
 import type { Sender } from '../append/sender.js';
-import type { ClientScope } from '../connection/client-scope.js';
-import type { LogScope, OpenReading } from '../connection/log-scope.js';
+import type { ClientScope, LogScope, OpenReading } from '../connection/scopes.js';
 import { CommitlogError } from '../errors.js';
 import { closed } from '../failures.js';
 import { findLog } from '../logs/log-lookup.js';

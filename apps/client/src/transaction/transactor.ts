@@ -2,7 +2,7 @@ import { ApiError, type groupsV1 } from '@commitlog/api/client';
 import { batchBytesMaxLargest, compressBatch } from '@commitlog/record';
 import { Backoff, sleep, TaskLimit } from '@commitlog/runtime';
 import { askAnyServer, type CallTimeout } from '../connection/any-server.js';
-import type { ClientScope } from '../connection/client-scope.js';
+import type { ClientScope } from '../connection/scopes.js';
 import { CommitlogError } from '../errors.js';
 import { toCommitlogError, tooLarge, tooLate } from '../failures.js';
 import { findPartitioned, type OpenPartitions } from '../logs/partitions-client.js';

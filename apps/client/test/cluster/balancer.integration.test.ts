@@ -2,7 +2,7 @@ import { ChannelCredentials, connectivityState, experimental, Metadata } from '@
 import { freePorts, nodeClock, nodeRandom } from '@commitlog/runtime/node';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { type CallRole, ClusterPicker, roleKey, serverKey } from '../../src/cluster/balancer.js';
-import { ClientScope } from '../../src/connection/client-scope.js';
+import { ClientScope } from '../../src/connection/scopes.js';
 import { FakeServer } from '../fake-server.js';
 
 const { READY, CONNECTING, TRANSIENT_FAILURE } = connectivityState;

@@ -3,7 +3,7 @@ import type { Clock } from '@commitlog/runtime';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
 import { until } from '@commitlog/simulation/test/until.js';
 import { expect, onTestFinished, test } from 'vitest';
-import { ClientScope } from '../../src/connection/client-scope.js';
+import { ClientScope } from '../../src/connection/scopes.js';
 import { newServer, serveOnly } from '../fake-server.js';
 
 /** Two servers, one of which leads all logs. The other one names it when it refuses an append. */

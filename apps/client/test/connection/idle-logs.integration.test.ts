@@ -7,7 +7,7 @@ import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
 import { SimulatedClock } from '@commitlog/simulation';
 import { until } from '@commitlog/simulation/test/until.js';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { ClientScope } from '../../src/connection/client-scope.js';
+import { ClientScope } from '../../src/connection/scopes.js';
 import { Client } from '../../src/handles/client.js';
 import { text } from '../../src/index.js';
 import { WeakValues } from '../../src/node/weak-values.js';

@@ -4,7 +4,7 @@ import { nodeRandom } from '@commitlog/runtime/node';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { LogLocator } from '../../src/cluster/log-locator.js';
-import { ClientScope } from '../../src/connection/client-scope.js';
+import { ClientScope } from '../../src/connection/scopes.js';
 import { FakeServer } from '../fake-server.js';
 
 test('stops searching for the leader of a closed log while the client stays open', async () => {

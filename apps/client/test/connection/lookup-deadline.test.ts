@@ -2,7 +2,7 @@ import { ApiError } from '@commitlog/api';
 import { SeededRandom, SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import { CallStarts } from '../../src/call-starts.js';
-import type { ClientScope } from '../../src/connection/client-scope.js';
+import type { ClientScope } from '../../src/connection/scopes.js';
 import { lookUpKey } from '../../src/handles/key-lookup.js';
 import { text } from '../../src/public/codec.js';
 

@@ -2,7 +2,7 @@ import { ApiError, type groupsV1 } from '@commitlog/api/client';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, test } from 'vitest';
 import { CallStarts } from '../../src/call-starts.js';
-import type { ClientScope } from '../../src/connection/client-scope.js';
+import type { ClientScope } from '../../src/connection/scopes.js';
 import { type ConsumerInput, transactorOf } from '../../src/transaction/transactor.js';
 
 /** A client whose server takes 5 s for a log in `slow`, and never answers for one in `silent`. */
