@@ -27,7 +27,13 @@ async function interrupted(line: string, answers: Readonly<Record<string, object
   );
   const address = (): string => `127.0.0.1:${server.port}`;
   const answer = (method: string): object => {
-    if (method === 'getServers') return { term: 1n, servers: [{ id: 'n1', rpcAddr: address(), isLeader: true }] };
+    if (method === 'getServers')
+      return {
+        term: 1n,
+        servers: [{ id: 'n1', rpcAddr: address(), isLeader: true }],
+        clusterId: 'c'.repeat(32),
+        timeMs: BigInt(Date.now()),
+      };
     if (method === 'getClusterStatus') {
       return adminV1.GetClusterStatusResponse.fromPartial({ leaderId: 'n1', leaderAddress: address() });
     }

@@ -7,8 +7,8 @@ import { clock, componentsOn, identity, newDisk, random } from './simulated-dire
 
 const peer = { nodeId: 'b', storageId: 'e'.repeat(32) };
 
-function open(disk: SimulatedDisk, protocol = identity.protocol): Promise<Generations> {
-  return Generations.open({ path: '/data', identity: { ...identity, protocol } }, componentsOn(disk));
+function open(disk: SimulatedDisk): Promise<Generations> {
+  return Generations.open({ path: '/data', identity }, componentsOn(disk));
 }
 
 async function raise(generations: Generations): Promise<Generation> {
@@ -87,12 +87,4 @@ it('does not take a damaged file for an older copy', async () => {
   disk.flipBit('/data/GENERATIONS', 200);
   await raise(await open(disk));
   expect((await open(disk)).includes(seen)).toBe(true);
-});
-
-it('stores and announces nothing while the cluster can return to an earlier release', async () => {
-  const disk = await newDisk();
-  const generations = await open(disk, 11);
-  expect(await raise(generations)).toBeUndefined();
-  await generations.close();
-  expect(disk.paths()).not.toContain('/data/GENERATIONS');
 });
