@@ -3,10 +3,17 @@ import { inspect } from 'node:util';
 import { nullHeader, type RecordInput } from '@commitlog/record';
 import { nameAdvice } from '@commitlog/runtime';
 import { invalidCall } from '../failures.js';
-import type { Codec } from '../public/codec.js';
+import { type Codec, mayReuseBytes } from '../public/codec.js';
 import { requireOptions } from '../public/known-options.js';
 import { isPlain } from '../public/options.js';
-import { encodeRecord, isPlaceField, LogRecord, type NewRecord, type Tombstone } from '../public/record.js';
+import {
+  copyOfRecord,
+  encodeRecord,
+  isPlaceField,
+  LogRecord,
+  type NewRecord,
+  type Tombstone,
+} from '../public/record.js';
 
 const fields: ReadonlySet<string> = new Set<keyof (NewRecord<unknown> & Tombstone)>([
   'value',
@@ -30,10 +37,12 @@ export function recordsOf<T>(
     throw invalidCall(`records: expected an array with at least one { value }, got ${shown(records)}`);
   }
   const encoded: RecordInput[] = [];
+  const mustCopy = records.length > 1 && mayReuseBytes(codec);
   try {
     for (const record of records as readonly (NewRecord<T> | Tombstone)[]) {
       requireRecord(record);
-      encoded.push(encodeRecord(codec, record, nowMs));
+      const input = encodeRecord(codec, record, nowMs);
+      encoded.push(mustCopy ? copyOfRecord(input) : input);
     }
   } catch (cause) {
     throw invalidCall(`records[${encoded.length}]: ${(cause as Error).message}`, cause);

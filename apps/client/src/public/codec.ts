@@ -8,7 +8,7 @@ import { describeThrown } from '../thrown.js';
  * support.
  */
 export interface Codec<T> {
-  /** Do not reuse the returned bytes: an append may wait before it copies them. */
+  /** It may return the same buffer each time, because the client copies the bytes. */
   encode(value: T): Uint8Array;
   /** @param bytes a view of the batch; copy it to keep it */
   decode(bytes: Buffer): T;
@@ -38,14 +38,16 @@ export function text(): Codec<string> {
  */
 export function json<T = unknown>(): Codec<T> {
   return {
-    encode(value) {
-      const said = JSON.stringify(value) as string | undefined;
-      if (said === undefined) throw new TypeError(`JSON cannot represent a value of type ${typeof value}`);
-      return Buffer.from(said);
-    },
+    encode: encodeJson,
     decode: (bytes) => JSON.parse(textCodec.decode(bytes)) as T,
     decodeNull: () => null as T,
   };
+}
+
+function encodeJson(value: unknown): Uint8Array {
+  const said = JSON.stringify(value) as string | undefined;
+  if (said === undefined) throw new TypeError(`JSON cannot represent a value of type ${typeof value}`);
+  return Buffer.from(said);
 }
 
 const bytesCodec: Codec<Uint8Array> = { encode: (value) => value, decode: (value) => value };
@@ -61,6 +63,11 @@ const textCodec: Codec<string> = {
   },
   decode: (bytes) => utf8.decode(bytes),
 };
+
+/** Whether the next call of `encode` may overwrite the result of the last one. */
+export function mayReuseBytes(codec: Codec<unknown>): boolean {
+  return codec !== bytesCodec && codec !== textCodec && codec.encode !== encodeJson;
+}
 
 /**
  * Without this check, a read would report intact records as damaged, and a consumer would make each

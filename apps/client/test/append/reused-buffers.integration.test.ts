@@ -53,3 +53,16 @@ describe.each([undefined, 2])('with %s partitions', (partitions) => {
     );
   });
 });
+
+test('a codec may use one buffer for all records of a batch', async () => {
+  const buffer = Buffer.alloc(1);
+  const codec = { encode: (value: number) => buffer.fill(value), decode: (bytes: Buffer) => bytes[0]! };
+  await using client = await connect({ servers: cluster.addresses, insecure: true, codec });
+  await client.logs.create('numbers');
+  const log = client.log('numbers');
+  await log.appendBatch([{ value: 1 }, { value: 2 }]);
+  await client.transaction([{ log: log.name, records: [{ value: 3 }, { value: 4 }] }]);
+  await using producer = log.producer();
+  await producer.appendBatch([{ value: 5 }, { value: 6 }]);
+  expect(await Array.fromAsync(log.read(), ({ value }) => value)).toEqual([1, 2, 3, 4, 5, 6]);
+});
