@@ -44,6 +44,13 @@ const durations = [
   ['archive', 'after', 'afterMs'],
 ] as const;
 
+/** As {@link wireSettings}, for a new log, which any object as `compact` makes a compacted one. */
+export function wireNewSettings(settings: LogSettings): ReturnType<typeof wireSettings> {
+  if (isPlain(settings.compact) && settings.compact.enable === false)
+    throw invalid('compact: expected no `enable: false`. For a log without compaction, pass compact: false');
+  return wireSettings(settings);
+}
+
 export function wireSettings(
   settings: LogSettings,
 ): Pick<logsV1.CreateLogRequest, 'replicas' | 'retention' | 'compaction' | 'archive'> {

@@ -40,6 +40,7 @@ import {
   named,
   requireCreated,
   returnedSettings,
+  wireNewSettings,
   wireSettings,
 } from './log-messages.js';
 import { adoptPartitions, createPartitioned, describePartitioned, isMissingOrDenied } from './partitions-client.js';
@@ -91,7 +92,7 @@ export class LogsClient implements Logs {
     if (partitions !== undefined) return await this.#createPartitioned(name, partitions, settings);
     if (hash !== undefined) throw invalid('hash: expected it only together with `partitions`');
     const ttlMs = ttl === undefined ? undefined : BigInt(ageMsOf('ttl', ttl));
-    const request = { log: named(name), ...wireSettings(settings), contentType, ttlMs, force: settings.force };
+    const request = { log: named(name), ...wireNewSettings(settings), contentType, ttlMs, force: settings.force };
     const { log } = await this.#call((client, how) => client.createLog(request, how));
     requireCreated(name, settings, log);
     return described(log);

@@ -15,7 +15,7 @@ import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
 import type { AdoptOptions, NewLogSettings, PartitionedLogSettings } from '../public/logs.js';
 import { requireSettings } from '../public/settings.js';
-import { named, requireCreated, wireSettings } from './log-messages.js';
+import { named, requireCreated, wireNewSettings } from './log-messages.js';
 
 /** A partitioned log that has all of its partitions. */
 export interface OpenPartitions extends PartitionLayout {
@@ -38,7 +38,7 @@ export async function createPartitioned(
   requirePartitioning(partitions, settings);
   const { hash, contentType, ttl } = settings;
   if (ttl !== undefined) throw invalid('ttl: expected none, because partitions would expire one by one. Use retention');
-  const request = { name: named(name), partitions, ...wireSettings(settings), force: settings.force };
+  const request = { name: named(name), partitions, ...wireNewSettings(settings), force: settings.force };
   const call = (how: CallTimeout) =>
     scope.logs.createPartitionedLog({ ...request, hash, contentType, refusesOrdinaryLogs }, how);
   const created = opened(await askAnyServer(scope, call));

@@ -60,6 +60,8 @@ const adviceFor: ReadonlyMap<string, string> = new Map([
   ['value', "pass the value as the first argument, as in client.log('orders').append(value, { key })"],
   ['expectedOffset', 'use `log.append`, `log.appendBatch` or `log.delete`, or put it into a part of a transaction'],
   ['connect.log', "get each log from the client, as in client.log('orders')"],
+  ['groups.reset: to.log', "name the log in `logs`, as in { to: { offset }, logs: ['orders'] }"],
+  ['groups.reset: to.partition', "name the partition in `logs`, as in { to: { offset }, logs: ['orders/3'] }"],
   ['dryRun', 'only `groups.reset` has a dry run'],
   ['offset', 'give a position, as in read({ from: { offset } }) or reset(group, { to: { offset } })'],
   ['offsets', 'only a read of `client.partitioned(name)` takes an offset for each partition'],

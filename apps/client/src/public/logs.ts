@@ -36,7 +36,7 @@ export interface Compaction {
 export interface CompactionSettings extends Compaction {
   readonly minAge?: Duration;
   readonly tombstoneAge?: Duration;
-  /** Lets `logs.change` turn compaction on, with these times. Default: false. */
+  /** Lets `logs.change` turn compaction on, with these times. A new log refuses `false`. */
   readonly enable?: boolean;
 }
 

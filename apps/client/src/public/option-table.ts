@@ -34,6 +34,7 @@ type TableOf<Options> = Readonly<Record<keyof Extract<Options, object>, OptionKi
 
 const record: TableOf<RecordOptions> = { key: 'value', headers: 'value', producerTimeMs: 'value' };
 const appendBatch: TableOf<AppendBatchOptions> = { expectedOffset: 'value', signal: 'signal' };
+const position: OptionTable = { offset: 'value', time: 'value' };
 const retry: TableOf<WorkerSettings<unknown>['retry']> = { first: 'value', max: 'value' };
 
 const logSettings: TableOf<LogSettings> = {
@@ -153,7 +154,7 @@ export const optionTables: { readonly [Name in Call]: TableOf<OptionsByCall[Name
     group: 'value',
     logs: 'value',
     codec: 'value',
-    from: 'value',
+    from: position,
     concurrency: { by: 'value', running: 'value', unfinished: 'value', shared: 'flag' } satisfies TableOf<
       WorkerSettings<unknown>['concurrency']
     >,
@@ -198,7 +199,7 @@ export const optionTables: { readonly [Name in Call]: TableOf<OptionsByCall[Name
   'groups.list': { prefix: 'value' },
   'groups.describe': { lag: 'flag' },
   'groups.jobs': { logs: 'value' },
-  'groups.reset': { to: 'value', logs: 'value', dryRun: 'flag' },
+  'groups.reset': { to: position, logs: 'value', dryRun: 'flag' },
   'groups.replay': { logs: 'value', toSource: 'flag', onWaiting: 'callback' },
   'groups.delete': {},
   'transactions.list': { log: 'value', all: 'flag' },

@@ -229,14 +229,23 @@ const noBytes = new Uint8Array(0);
 /** Converts headers to the form that a batch needs. */
 export function headersOf(input: HeadersInput): RecordHeader[] {
   try {
-    if (isList(input)) return input.map(({ key, value }) => ({ key, value: bytesOf(value) }));
-    // `Object.entries` returns no entries of a Map, and the characters of a text.
-    if (Symbol.iterator in Object(input)) throw new TypeError('the headers are iterable, but not an array');
+    if (isList(input)) return input.map(listedHeaderOf);
+    // `Object.entries` returns no entries of a Map or a number, and the characters of a text.
+    if (typeof input !== 'object' || Symbol.iterator in input)
+      throw new TypeError('the headers are neither a plain object nor an array');
     return Object.entries(input).map(([key, value]) => ({ key, value: bytesOf(value) }));
   } catch (cause) {
     const message = 'headers: expected { name: value }, or a list of { key, value }';
     throw invalidCall(message, cause);
   }
+}
+
+function listedHeaderOf(header: Extract<HeadersInput, readonly unknown[]>[number]): RecordHeader {
+  const { key, value } = header;
+  // A header may have no value, so a misspelled field would lose it without an error.
+  if (value === undefined && Object.keys(header).some((name) => name !== 'key' && name !== 'value'))
+    throw new TypeError('a header has an unknown field');
+  return { key, value: bytesOf(value) };
 }
 
 /** Encodes text as UTF-8, and returns other values unchanged. */

@@ -150,6 +150,8 @@ test.each(Object.keys(calls) as Call[])('%s refuses an unknown option', async (n
 test.each<[Call, unknown, string]>([
   ['logs.create', { retention: { maxAge: '1d', size: 1 } }, 'retention has no option "size"'],
   ['logs.create', { retention: { maxAge: '30d', maxAgeMs: 1 } }, 'expected either maxAge or maxAgeMs'],
+  ['logs.create', { compact: { enable: false } }, 'pass compact: false'],
+  ['partitioned', { compact: { enable: false, minAge: '1h' } }, 'pass compact: false'],
   ['logs.change', { retention: [] }, 'retention: expected an object'],
   ['consumer', { on: { failed() {} } }, 'on has no option "failed"'],
   ['consumer', { on: { error: 'log' } }, 'error: expected a function'],
@@ -161,6 +163,9 @@ test.each<[Call, unknown, string]>([
   ['connect', { deadline: 5000 }, 'deadline: expected a duration'],
   ['groups.reset', { dryRun: 'true' }, 'dryRun: expected true or false'],
   ['groups.reset', { logs: [] }, 'logs: expected at least one name'],
+  ['groups.reset', { to: { log: 'a', offset: 7 } }, 'to has no option "log"'],
+  ['groups.reset', { to: { partition: 1, offset: 7 }, logs: ['a'] }, 'to has no option "partition"'],
+  ['consumer', { from: { partition: 1, offset: 7 } }, 'from has no option "partition"'],
   ['groups.replay', { logs: [] }, 'logs: expected at least one name'],
   ['read', { offset: 5 }, 'read({ from: { offset } })'],
   ['read', { offsets: [5] }, 'client.partitioned(name)'],
@@ -170,6 +175,8 @@ test.each<[Call, unknown, string]>([
   ['append', { key: 'a', term: 1, partitionKey: 'b' }, 'no option "partitionKey"'],
   ['append', Buffer.from('coffee'), 'expected an object with options'],
   ['append', new Map([['key', 'a']]), 'expected an object with options'],
+  ['append', { headers: 5 }, 'headers: expected'],
+  ['append', { headers: [{ key: 'a', val: 'b' }] }, 'headers: expected'],
   ['append', () => {}, 'expected an object with options'],
   ['delete', { key: 'another' }, 'delete has no option "key"'],
 ])('%s refuses %o, which it would ignore', async (name, options, text) => {
