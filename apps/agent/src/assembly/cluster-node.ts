@@ -406,7 +406,6 @@ export class ClusterNode implements ClientServices {
         isClockTrusted: () => clocks.isTrusted,
         nodeCompaction: {
           onRun: metrics.observeCompaction,
-          hasKeyPlacement: () => features.has('keyPlacement'),
           findHiding: (partition, tombstones, signal) => this.broker.findHiding(partition, tombstones, signal),
         },
         archive: this.#newArchive(),

@@ -1,3 +1,4 @@
+import type { Features } from '@commitlog/api/peer';
 import type { SystemStore } from '@commitlog/cluster';
 import type { ExpiredTombstones, ReplicatedLogComponents } from '@commitlog/replicated-log';
 import type { Logger } from '@commitlog/runtime';
@@ -9,8 +10,6 @@ import { compactionOf, hasCompaction } from './replica-settings.js';
 /** What the compacted logs of a node share. */
 interface NodeCompaction {
   readonly onRun: (outcome: 'done' | 'failed') => void;
-  /** Whether all nodes answer the calls of `findHiding`. Default: false. */
-  readonly hasKeyPlacement?: () => boolean;
   /** Returns the offsets of a partition's tombstones that hide a value in another partition. */
   readonly findHiding?: (
     log: CatalogLog,
@@ -22,6 +21,7 @@ interface NodeCompaction {
 export interface LogCompactionComponents {
   /** Without it, this node starts no runs. */
   readonly nodeCompaction?: NodeCompaction;
+  readonly features: Features;
   readonly store: SystemStore;
   readonly logger: Logger;
 }
@@ -33,10 +33,10 @@ export interface LogCompactionComponents {
  */
 export function logCompaction(
   described: () => CatalogLog,
-  { nodeCompaction, store, logger }: LogCompactionComponents,
+  { nodeCompaction, features, store, logger }: LogCompactionComponents,
 ): Pick<ReplicatedLogComponents, 'compaction'> {
   if (nodeCompaction === undefined) return {};
-  const { onRun, hasKeyPlacement, findHiding } = nodeCompaction;
+  const { onRun, findHiding } = nodeCompaction;
   let confirmed: CatalogLog | undefined;
   return {
     compaction: {
@@ -48,7 +48,7 @@ export function logCompaction(
       },
       tombstoneSearch: () => {
         const log = confirmed!;
-        if (findHiding === undefined || !hasKeyPlacement?.() || !maySpreadKeys(log)) return undefined;
+        if (findHiding === undefined || !features.has('keyPlacement') || !maySpreadKeys(log)) return undefined;
         return (tombstones, signal) =>
           findHiding(log, tombstones, signal).catch((error: unknown) => {
             if (!signal.aborted)

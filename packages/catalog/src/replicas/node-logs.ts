@@ -372,7 +372,7 @@ export class NodeLogs {
 
   #newReplicas(mark: CompleteMark): Replicas {
     const { log, host, files, journal, quarantine, accepted, archive } = this.#with;
-    const { housekeeper, diskBudget, nodeCompaction, isFull, isClockTrusted } = this.#with;
+    const { housekeeper, diskBudget, nodeCompaction, features, isFull, isClockTrusted } = this.#with;
     const { outcomeOfOverdue, rewindCursors, onLeader, onProblem, metrics, clock, random, logger } = this.#with;
     return new Replicas(this.#init, {
       host,
@@ -384,6 +384,7 @@ export class NodeLogs {
       housekeeper,
       diskBudget,
       nodeCompaction,
+      features,
       isFull,
       isClockTrusted,
       outcomeOfOverdue,

@@ -53,7 +53,7 @@ export type SmallLogLimits = Pick<HostedLogInit, 'moveLimits' | 'carrierCapacity
 export interface ReplicaOpenerComponents
   extends Pick<ArrivalComponents, 'carrierOf' | 'currentEntry' | 'housekeeper'>,
     Pick<ContinuationComponents, 'store' | 'rewindCursors' | 'logger'>,
-    Pick<LogCompactionComponents, 'nodeCompaction'> {
+    Pick<LogCompactionComponents, 'nodeCompaction' | 'features'> {
   /** What all replicated logs of this node share. */
   readonly shared: ReplicatedLogComponents;
   readonly register: ReplicaRegister;

@@ -1,3 +1,4 @@
+import { featuresOf, peerProtocol } from '@commitlog/api/peer';
 import type { Quarantine } from '@commitlog/cluster';
 import { LastUses, type SystemStore } from '@commitlog/cluster';
 import { CommitFile } from '@commitlog/cluster/test/internals.js';
@@ -116,6 +117,7 @@ export class LogNodes {
           add: ({ storageId }) => this.quarantined.add(storageId),
         },
         isClockTrusted: () => this.isClockTrusted,
+        features: featuresOf(() => peerProtocol.max),
         nodeCompaction: {
           onRun: (outcome) => this.runs.push(outcome),
         },
