@@ -83,6 +83,7 @@ export class Admission {
       if (doubt === undefined) return appender;
       if (doubt === 'sealed') await router.names.catchUp(name);
     } catch (error) {
+      if (isUncertain(error)) throw new ApiError('NO_LEADER', error.message, { retryAfterMs: 100, cause: error });
       throw wanted?.logId === undefined ? router.appendError(error, name, caller) : error;
     }
     // Otherwise, a deleted log could acknowledge the append.
@@ -120,6 +121,14 @@ export class Admission {
     const appended = append(refusal);
     return checked === undefined ? appended : appended.then((result) => checked.then(() => result));
   }
+}
+
+/**
+ * Whether the error of a lookup would say that the append may be in the log, although it was never
+ * sent. The scheduler would not hold it, and kafkajs would repeat the other batches of its request.
+ */
+function isUncertain(error: unknown): error is ApiError {
+  return error instanceof ApiError && (error.code === 'UNAVAILABLE' || error.code === 'OUTCOME_UNKNOWN');
 }
 
 /** Why a log may be deleted, although this node's copy of the catalog has it. */

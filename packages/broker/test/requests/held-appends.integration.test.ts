@@ -2,11 +2,11 @@
 import { EventEmitter, on } from 'node:events';
 import { ApiError, type logV1, toStatus } from '@commitlog/api';
 import type { CatalogLog } from '@commitlog/catalog';
-import { LogChanges } from '@commitlog/catalog';
+import { CatalogError, LogChanges } from '@commitlog/catalog';
 import { LogNodes } from '@commitlog/catalog/test/replicas/log-nodes.js';
 import { nodeOf } from '@commitlog/raft';
 import { encodeBatch } from '@commitlog/record';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { AppendOptions, Broker, Session } from '../../src/index.js';
 import { brokerWith, caller } from '../test-broker.js';
 
@@ -32,6 +32,8 @@ function brokerOn(self: string): Broker {
   const logs = { catalog, replicas: nodes.running.get(self)!.replicas, changes: new LogChanges({ clock }) };
   return brokerWith({
     ...{ self, clock, logs },
+    // Stands in for `default`, which also has a member on each node.
+    main: nodes.open(log)[0],
     observeWait: (reason: string, ms: number) => {
       longestMs[reason] = Math.max(longestMs[reason] ?? 0, ms);
     },
@@ -185,6 +187,17 @@ it('lets a Kafka producer go on soon in a log that was created again', async () 
   const sent = send(session, 'a', { registersProducer: true }, { producerId: 2 ** 51, baseSequence: 57 });
   expect(await nodes.system.result(sent)).toBe('ok');
   expect(clock.monotonicMs() - beganMs).toBeLessThan(2000);
+});
+
+it.each(['unavailable', 'unfinished'] as const)('holds a batch while the catalog fails with %s', async (code) => {
+  await start();
+  const { catalog } = nodes.system;
+  await nodes.system.result(catalog.create('new', {}));
+  vi.spyOn(catalog, 'activate').mockRejectedValueOnce(new CatalogError(code, 'try again'));
+  const appended = brokerOn('a')
+    .session(caller)
+    .append({ log: 'new' }, encodeBatch([{ value: Buffer.from('tea') }]));
+  expect(await nodes.system.result(appended)).toMatchObject({ baseOffset: 0 });
 });
 
 it('holds a single record while the leadership is transferred', async () => {
