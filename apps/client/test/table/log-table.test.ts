@@ -349,6 +349,25 @@ describe('with a key in two partitions', () => {
     expect(seen).toEqual(changes);
   });
 
+  test.each([0, 1, 2, 9])('a local tombstone keeps the next value, with %i batches read before it', async (allowed) => {
+    const [home, other] = [new ModelLog(), new ModelLog('other')];
+    const world = new World(home, other);
+    const following = await world.load();
+    home.change({ timeMs: 5, allowed });
+    other.change({ allowed: 0 });
+    home.put('a', 'a=next');
+    other.put('a=old').change({ timeMs: 9 });
+    other.add(localCopyOf(tombstoneOf({ key: 'a' }, 0)));
+    await world.pass(100);
+    const loading = world.load();
+    await world.pass(100);
+    other.change({ allowed: all });
+    await world.pass(100);
+    home.change({ allowed: all });
+    await world.pass(1000);
+    expect([following.get('a'), (await loading).get('a')]).toEqual(['next', 'next']);
+  });
+
   test('set appends no tombstone, which would delete the key in a copy of the log', async () => {
     const [home, other] = [new ModelLog(), new ModelLog('other').put('a=1')];
     home.change({ timeMs: 5 });
