@@ -1,5 +1,6 @@
 import {
   type DecompressionQuota,
+  errorCodes,
   type FromKafkaOptions,
   fromKafkaBatch,
   type Handlers,
@@ -27,7 +28,8 @@ export interface ProduceComponents {
   readonly observeAppend: AppendObserver;
 }
 
-type PartitionRequest = RequestOf<'Produce'>['topicData'][number]['partitionData'][number];
+type TopicRequest = RequestOf<'Produce'>['topicData'][number];
+type PartitionRequest = TopicRequest['partitionData'][number];
 type TopicAnswer = NonNullable<ResponseOf<'Produce'>['responses']>[number];
 type PartitionAnswer = NonNullable<TopicAnswer['partitionResponses']>[number];
 
@@ -47,13 +49,15 @@ interface QueuedBatch {
   /** Set until the batch has failed. */
   admitted: Admitted | undefined;
   answer: PartitionAnswer | undefined;
+  /** It is stored and has no sequence, so a repeat would be stored again. */
+  mayBeDoubled: boolean;
 }
 
 /** What holds for all batches of a request. */
 interface RequestRules extends Pick<FromKafkaOptions, 'quota' | 'allowsTransactional'> {
   /**
-   * One of its topics is unknown. kafkajs then repeats the whole request until it gives up, so a
-   * batch without a sequence would be stored each time.
+   * One of its partitions is not found. kafkajs then repeats the whole request until it gives up,
+   * so a batch without a sequence would be stored each time.
    */
   readonly mayBeRepeated: boolean;
 }
@@ -61,9 +65,9 @@ interface RequestRules extends Pick<FromKafkaOptions, 'quota' | 'allowsTransacti
 /** Bounds for the timeout of a request. Some clients send 0 or −1. */
 const timeoutMs = { min: 1000, max: 120_000 };
 const timedOut = new KafkaError('REQUEST_TIMED_OUT', 'no quorum has answered in time: the batch may be in the log');
-const withUnknownTopic = new KafkaError(
+const withMissingPartition = new KafkaError(
   'NOT_LEADER_OR_FOLLOWER',
-  'another topic of this request is unknown: send the batch again without it',
+  'another partition of this request is not found: send the batch again without it',
 );
 
 /** Appends the batches of one connection. Every value of `acks` waits for the sync of a quorum. */
@@ -95,13 +99,19 @@ class ProduceRequests {
     // The lookup of a topic may wait, and later requests must not overtake this one.
     const queued = this.#queued.then(() => this.#queue(request, context));
     // As in Kafka, the timeout begins when the earlier requests are answered.
-    const answered = Promise.all([queued, this.#answered]).then(([own]) => this.#answer(own, request.timeoutMs));
+    const answered = Promise.all([queued, this.#answered]).then(([own]) =>
+      this.#answer(own, request.timeoutMs, context),
+    );
     this.#queued = queued;
     this.#answered = answered;
     return answered;
   }
 
-  async #answer({ topics, settled }: Queued, wantedMs: number): Promise<ResponseOf<'Produce'>> {
+  async #answer(
+    { topics, settled }: Queued,
+    wantedMs: number,
+    { softwareName }: RequestContext,
+  ): Promise<ResponseOf<'Produce'>> {
     const { clock } = this.#with;
     const dueMs = clock.monotonicMs() + Math.min(Math.max(wantedMs, timeoutMs.min), timeoutMs.max);
     try {
@@ -113,10 +123,13 @@ class ProduceRequests {
     } finally {
       this.#oldest = undefined;
     }
-    const responses = topics.map(({ name, batches }) => ({
-      name,
-      partitionResponses: batches.map((batch) => this.#answerOf(batch)),
-    }));
+    // kafkajs does not name itself. The clients that do repeat only the batches that have failed.
+    const wouldDouble =
+      softwareName === undefined && topics.some(({ batches }) => batches.some(({ mayBeDoubled }) => mayBeDoubled));
+    const responses = topics.map(({ name, batches }) => {
+      const answers = batches.map((batch) => this.#answerOf(batch));
+      return { name, partitionResponses: wouldDouble ? answers.map(finalIfFull) : answers };
+    });
     return { responses };
   }
 
@@ -149,7 +162,7 @@ class ProduceRequests {
     const rules: RequestRules = {
       quota: context.quota,
       allowsTransactional: Boolean(transactionalId),
-      mayBeRepeated: acks !== 0 && found.values().some(isUnknownTopic),
+      mayBeRepeated: acks !== 0 && topicData.some((each) => isMissing(each, found.get(each.name)!)),
     };
     const pace = new Pace({ clock: this.#with.clock, signal: this.#client.caller.signal });
     const appends = new RunningAppends();
@@ -166,7 +179,14 @@ class ProduceRequests {
           if (!pace.tryNext()) await pace.next();
           // A new string would be hashed again for each batch.
           const partition = logs.length > 1 && index in logs ? logs[index]! : `${name}/${index}`;
-          const batch: QueuedBatch = { index, partition, log: undefined, admitted: undefined, answer: undefined };
+          const batch: QueuedBatch = {
+            index,
+            partition,
+            log: undefined,
+            admitted: undefined,
+            answer: undefined,
+            mayBeDoubled: false,
+          };
           appends.add(this.#append(batch, topic, records, rules));
           batches.push(batch);
         }
@@ -207,7 +227,7 @@ class ProduceRequests {
       const log = logOf(topic, index);
       // Before the conversion, which may decompress.
       session.require('produce', log);
-      if (mayBeRepeated && number === undefined) throw withUnknownTopic;
+      if (mayBeRepeated && number === undefined) throw withMissingPartition;
       const { batchBytesMax = Number.POSITIVE_INFINITY, usesLogAppendTime } = recordRulesOf(topic.settings);
       if (records !== null && records.length > batchBytesMax) {
         const message = `expected a batch of at most ${batchBytesMax} bytes, found ${records.length}: raise max.message.bytes of "${topic.name}"`;
@@ -223,6 +243,7 @@ class ProduceRequests {
       // Kafka's clients never choose another partition for a batch.
       const { baseOffset, appendTime } = await session.append({ log }, batch, { ...options, allowsMovedKeys: true });
       observe();
+      queued.mayBeDoubled = number === undefined;
       queued.answer = usesLogAppendTime ? { index, baseOffset, logAppendTimeMs: appendTime } : { index, baseOffset };
     } catch (cause) {
       const error = appendErrorOf(cause);
@@ -237,8 +258,16 @@ class ProduceRequests {
   }
 }
 
-function isUnknownTopic(topic: Topic | KafkaError): boolean {
-  return topic instanceof KafkaError && topic.code === 'UNKNOWN_TOPIC_OR_PARTITION';
+/** Whether the lookup gives one of a topic's batches a retriable error. */
+function isMissing({ partitionData }: TopicRequest, topic: Topic | KafkaError): boolean {
+  if (!(topic instanceof KafkaError)) return partitionData.some(({ index }) => !(index in topic.logs));
+  return topic.code === 'UNKNOWN_TOPIC_OR_PARTITION' || topic.code === 'NOT_LEADER_OR_FOLLOWER';
+}
+
+/** The answer for a client that must not retry, because its repeat would meet a full disk again. */
+function finalIfFull(answer: PartitionAnswer): PartitionAnswer {
+  const isFull = answer.errorCode === errorCodes.KAFKA_STORAGE_ERROR;
+  return isFull ? { ...answer, errorCode: errorCodes.POLICY_VIOLATION } : answer;
 }
 
 function fail(batch: QueuedBatch, error: KafkaError): void {

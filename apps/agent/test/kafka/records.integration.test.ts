@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import { ApiError } from '@commitlog/api';
 import { errorCodes } from '@commitlog/kafka';
 import { encodeBatch } from '@commitlog/record';
 import { Producer } from '@platformatic/kafka';
@@ -242,4 +243,49 @@ it('stores no part of a request that a client repeats because of a deleted topic
 
   await expect(producer.sendBatch({ topicMessages })).rejects.toThrow('does not host this topic');
   expect(await session.bounds({ log: kept })).toMatchObject({ endOffset: 2 });
+});
+
+/** A topic whose first send has stored a record in each partition. Two of them have one leader. */
+async function topicWithPair(topic: string, idempotent = false) {
+  const { session, producer, endOf } = await producerFor(topic, agents.length + 1, idempotent);
+  const all = Array.from({ length: agents.length + 1 }, (_, partition) => ({ partition, value: 'tea' }));
+  await producer.send({ topic, messages: all });
+  const leaders = await Promise.all(all.map(async (_, at) => (await session.leaderOf(`${topic}/${at}`)).leader));
+  const troubled = leaders.findIndex((leader, at) => leaders.indexOf(leader) < at);
+  const healthy = leaders.indexOf(leaders[troubled]);
+  const { catalog, replicas } = cluster.agents.get(leaders[troubled]!)!.node.logs;
+  onTestFinished(() => void vi.restoreAllMocks());
+  return {
+    replicas,
+    troubledLog: (await catalog.find(`${topic}/${troubled}`))!.log,
+    send: () => producer.send({ topic, messages: [all[healthy]!, all[troubled]!] }),
+    ends: () => Promise.all([healthy, troubled].map(endOf)),
+  };
+}
+
+it.each([
+  [false, { type: 'POLICY_VIOLATION' }],
+  [true, { name: 'KafkaJSNumberOfRetriesExceeded' }],
+])('stores the rest of a request once despite a full disk (idempotent: %s)', async (idempotent, failure) => {
+  const { replicas, troubledLog, send, ends } = await topicWithPair(`full-${idempotent}`, idempotent);
+  vi.spyOn(replicas.openReplicaOf(troubledLog)!, 'append').mockRejectedValue(new ApiError('NO_SPACE', 'disk full'));
+  const error = await send().catch((thrown: unknown) => thrown);
+  expect(await ends()).toEqual([2, 1]);
+  expect(error).toMatchObject(failure);
+});
+
+it('stores a request once if the replica of one partition is not open in time', async () => {
+  const { replicas, troubledLog, send, ends } = await topicWithPair('late');
+  const openReplicaOf = replicas.openReplicaOf.bind(replicas);
+  const replicaOf = replicas.replicaOf.bind(replicas);
+  vi.spyOn(replicas, 'openReplicaOf').mockImplementation((log) =>
+    log.id === troubledLog.id ? undefined : openReplicaOf(log),
+  );
+  vi.spyOn(replicas, 'replicaOf').mockImplementation(async (log) => {
+    if (log.id !== troubledLog.id) return await replicaOf(log);
+    vi.restoreAllMocks();
+    throw new Error('the catalog has not answered');
+  });
+  await send();
+  expect(await ends()).toEqual([2, 2]);
 });
