@@ -1,6 +1,6 @@
 import type { Http2SecureServer, ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
-import { ConnectionLimit } from '@commitlog/runtime';
+import { ConnectionLimit, listenBacklog } from '@commitlog/runtime';
 import cors from '@fastify/cors';
 import { errorCodes, type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify';
 import { bodyMsMax } from './body.js';
@@ -136,7 +136,7 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
     async start() {
       // For `localhost`, Fastify would open a second server, whose connections are not counted.
       const host = settings.host === 'localhost' ? '127.0.0.1' : settings.host;
-      await server.listen({ host, port: settings.port });
+      await server.listen({ host, port: settings.port, backlog: listenBacklog });
       const { address, port } = server.server.address() as AddressInfo;
       return { host: address, port };
     },

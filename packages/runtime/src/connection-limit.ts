@@ -26,6 +26,12 @@ export interface ConnectionLimitSettings {
  */
 export type OnConnectionLimit = (limit: number, connections?: ConnectionLimit) => void;
 
+/**
+ * The `backlog` of a listener for clients. The kernel lowers it to its own maximum. With the 511 of
+ * Node.js, it resets connections when thousands of clients come back at once.
+ */
+export const listenBacklog = 65_535;
+
 /** A listener on `::` sees this prefix before the address of an IPv4 client (RFC 4291 §2.5.5.2). */
 const ipv4Mapped = /^::ffff:(?=\d+\.)/;
 

@@ -15,6 +15,7 @@ export {
   ConnectionLimit,
   type ConnectionLimitSettings,
   type LimitedSocket,
+  listenBacklog,
   type OnConnectionLimit,
 } from './connection-limit.js';
 export { fileProblemOf, isFileError } from './file-problem.js';

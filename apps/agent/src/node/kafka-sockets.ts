@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer, type SecureContextOptions } from 'node:tls';
 import type { ServerTls } from '@commitlog/auth/server';
-import { type Address, ConnectionLimit } from '@commitlog/runtime';
+import { type Address, ConnectionLimit, listenBacklog } from '@commitlog/runtime';
 import type { KafkaServerInit, KafkaSockets } from '../kafka/sockets.js';
 
 /** Without `allowHalfOpen`, a producer with acks=0 loses its last appends when it disconnects. */
@@ -26,7 +26,7 @@ export function kafkaSockets(): KafkaSockets {
         if (!connections.admit(stream, onConnectionLimit)) stream.destroy();
         else if (tls === undefined) onSocket({ stream, from: addressOf(stream), certificate: undefined });
       });
-      await once(server.listen(at.port, at.host), 'listening');
+      await once(server.listen({ host: at.host, port: at.port, backlog: listenBacklog }), 'listening');
       // A connection that cannot be accepted, for lack of file descriptors, must not end the node.
       server.on('error', () => {});
       return {

@@ -1,5 +1,7 @@
 import type { Http2Server, IncomingHttpHeaders, ServerHttp2Session, ServerOptions, Settings } from 'node:http2';
+import type { ListenOptions } from 'node:net';
 import type { PeerCertificate, TLSSocket } from 'node:tls';
+import { listenBacklog } from '@commitlog/runtime';
 import { type ServerOptions as GrpcServerOptions, Server, type ServerCredentials } from '@grpc/grpc-js';
 import { requireCallInternals } from './base-call.js';
 import type { Connections } from './connections.js';
@@ -53,6 +55,7 @@ export function createGrpcServer(limits: Required<Limits>, components: GrpcServe
     // Without a listener, an error of the socket would end the process.
     http2Server.on('error', onError);
     contain(http2Server, onError);
+    raiseBacklog(http2Server);
     routeProtocols(http2Server, limits.prefaceMs, protocols);
     http2Server.on('secureConnection', rememberCertificate);
     connections.watch(http2Server);
@@ -82,6 +85,13 @@ function contain(server: Http2Server, onError: (error: Error) => void): void {
       return true;
     }
   };
+}
+
+/** grpc-js calls `listen` itself, with an address and a callback. */
+function raiseBacklog(server: Http2Server): void {
+  const listen = server.listen.bind(server);
+  server.listen = ((address: ListenOptions, onListening: () => void) =>
+    listen({ ...address, backlog: listenBacklog }, onListening)) as Http2Server['listen'];
 }
 
 /**
