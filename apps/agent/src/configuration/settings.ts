@@ -209,7 +209,7 @@ export const settings: Settings = {
   },
   'bootstrap-wait': {
     kind: duration(0, day),
-    what: 'time for which a new node with only bootstrap listens for former peers before it creates a cluster',
+    what: 'time for which a new node with bootstrap listens for former peers before it creates a cluster',
     default: '3 s',
   },
   join: {

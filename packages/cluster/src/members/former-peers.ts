@@ -12,7 +12,7 @@ export interface FormerPeersComponents {
 const repeatMs = 10_000;
 
 /**
- * Tells a lost disk from a first start, which look the same to a node with only `bootstrap`. The
+ * Tells a lost disk from a first start, which look the same to a node with `bootstrap`. The
  * members of a cluster try to connect to a missing one at least once a second. So if the node had a
  * cluster before, it soon gets the handshake of a former peer.
  */

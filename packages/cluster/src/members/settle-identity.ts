@@ -120,6 +120,8 @@ async function joinedOrCreated(init: SettleInit, components: SettleComponents): 
     }
     const obstacles = answers.flatMap((answer) => (bootstrap ? obstacleToCreating(answer, init) : whyNot(answer)));
     if (bootstrap && obstacles.length === 0) {
+      // The list may lack a member that has kept its disk.
+      await components.waitForFormerPeers();
       logger.info({ others }, 'all other nodes have answered that they belong to no cluster: creating one');
       return newCluster(components);
     }

@@ -7,7 +7,7 @@ import { knownIdentity, type SettleComponents, type SettleInit, settleIdentity }
 import { identify } from '../peers/identify.js';
 
 export interface JoiningInit extends Omit<SettleInit, 'storageId' | 'advertised'> {
-  /** How long a node with only `bootstrap` listens for former peers. */
+  /** How long a node with `bootstrap` listens for former peers. */
   readonly bootstrapWaitMs: number;
 }
 

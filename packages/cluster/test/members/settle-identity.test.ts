@@ -29,7 +29,13 @@ const newNode = (nodeId: string, values: Partial<Introduction> = {}): Introducti
 async function settled(
   init: Partial<SettleInit>,
   there: Record<string, Introduction> = {},
-  { disk = new SimulatedDisk(), clock = new SimulatedClock(), abort = new AbortController(), logger = silent } = {},
+  {
+    disk = new SimulatedDisk(),
+    clock = new SimulatedClock(),
+    abort = new AbortController(),
+    logger = silent,
+    waitForFormerPeers = async () => {},
+  } = {},
 ) {
   const directory = await DataDirectory.open('/data', disk);
   const identify = (target: string) =>
@@ -38,7 +44,7 @@ async function settled(
       : Promise.resolve(there[target]);
   const components = {
     identify,
-    waitForFormerPeers: async () => {},
+    waitForFormerPeers,
     random: new SeededRandom('settle'),
     clock,
     logger,
@@ -153,6 +159,12 @@ describe('a new node with both --bootstrap and --join', () => {
   it('creates a cluster when all others have answered that they belong to none', async () => {
     const there = { 'n1:1': newNode('n1'), 'n3:1': newNode('n3', { mayCreateCluster: true }) };
     expect(await settled(both, there)).toMatchObject({ state: 'founding' });
+  });
+
+  it('creates no cluster if a former peer that is not on the list expects it', async () => {
+    const waitForFormerPeers = () => Promise.reject(new Error('n4 expects this node'));
+    const there = { 'n1:1': newNode('n1'), 'n3:1': newNode('n3') };
+    await expect(settled(both, there, { waitForFormerPeers })).rejects.toThrow('n4 expects this node');
   });
 
   it('creates a cluster at once if it is the only node on the list', async () => {
