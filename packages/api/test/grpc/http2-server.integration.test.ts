@@ -13,7 +13,7 @@ import { status as grpc } from '@grpc/grpc-js';
 import { describe, expect, it, vi } from 'vitest';
 import { Connections } from '../../src/grpc/connections.js';
 import { createGrpcServer } from '../../src/grpc/http2-server.js';
-import { limitsDefault, ServerCredentials } from '../../src/index.js';
+import { limitsDefault, logV1, ServerCredentials } from '../../src/index.js';
 import type { Identity } from '../certificates.js';
 import {
   closeAfterTest,
@@ -62,10 +62,10 @@ describe('the settings that a server sends', () => {
       'content-type': 'application/grpc+proto',
     });
     request.on('error', () => {});
-    const before = session.state.remoteWindowSize!;
-    request.write(Buffer.alloc(6 * megabytes, framed(Buffer.alloc(0))));
+    const message = logV1.ProduceRequest.encode(produceRequest(Buffer.alloc(16_384))).finish();
+    request.write(Buffer.alloc(6 * megabytes, framed(message)));
     await eventually(
-      () => before - session.state.remoteWindowSize! >= limitsDefault.streamWindowBytes,
+      () => session.socket.bytesWritten >= limitsDefault.streamWindowBytes,
       'a window of data was sent before the client reads',
     );
   });
@@ -116,7 +116,7 @@ describe('reports without ending the process:', () => {
     server.prependListener('stream', (_stream, headers) => {
       if (headers[':path'] === '/defect') throw defects[0]!;
     });
-    server.listen(0, '127.0.0.1');
+    server.listen({ host: '127.0.0.1', port: 0 });
     await once(server, 'listening');
     closeAfterTest(() => void server.close());
     const target = `127.0.0.1:${(server.address() as AddressInfo).port}`;
