@@ -1,3 +1,4 @@
+import { type Clock, Pace } from '@commitlog/runtime';
 import type { FastifyReply } from 'fastify';
 import type { Authorize, Visit, Visitor } from './access.js';
 import { HttpError } from './http-error.js';
@@ -17,6 +18,18 @@ export interface Admitted {
  * is not reported as a failure of the server.
  */
 export const clientGone: HttpError = new HttpError(400, 'the client has closed the connection');
+
+/** Number of reads that begin in one turn of the event loop. Each takes up to a millisecond. */
+const readsPerTurn = 32;
+
+/**
+ * Makes the reads of a burst wait before their authorization, so that the server serves others
+ * meanwhile. Thousands of browsers come back together after a restart.
+ */
+export function pacingReads(authorize: Authorize, clock: Clock): Authorize {
+  const pace = new Pace({ clock }, readsPerTurn);
+  return (visit) => (visit.method === 'GET' ? pace.next().then(() => authorize(visit)) : authorize(visit));
+}
 
 /**
  * @param gone is aborted if the client goes before it has the response

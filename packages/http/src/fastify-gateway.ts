@@ -1,8 +1,10 @@
 import type { Http2SecureServer, ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
 import { ConnectionLimit, listenBacklog } from '@commitlog/runtime';
+import { paceHandshakes } from '@commitlog/runtime/internal';
 import cors from '@fastify/cors';
 import { errorCodes, type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify';
+import { pacingReads } from './admission.js';
 import { bodyMsMax } from './body.js';
 import { BrowserLimit } from './browser-limit.js';
 import { StreamError } from './errors.js';
@@ -49,10 +51,12 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
     connectionsMax: Math.min(Math.ceil(admitted.connectionsMax * refusedShare), 100),
   });
   const server = createServer(settings);
+  if (settings.tls !== undefined) paceHandshakes(server.server, idleMsMax, (work) => clock.after(0, work));
   const connections = new Set<Socket>();
   const sessions = new Set<ServerHttp2Session>();
-  const routes = new StreamRoutes(settings, components);
-  const recordRoutes = records && new RecordRoutes(settings, { ...components, records });
+  const authorize = pacingReads(components.authorize, clock);
+  const routes = new StreamRoutes(settings, { ...components, authorize });
+  const recordRoutes = records && new RecordRoutes(settings, { ...components, authorize, records });
   const requestMsMax = Math.min(transferMsMax + routes.liveMsMax, delayMsMax);
   let keepsAlive = true;
 

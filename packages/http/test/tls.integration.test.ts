@@ -1,10 +1,13 @@
 import { once } from 'node:events';
 import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from 'node:http2';
 import { Agent, request } from 'node:https';
+import type { Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
+import { connect as connectTls, type TLSSocket } from 'node:tls';
 import type { Clock } from '@commitlog/runtime';
 import { nodeClock } from '@commitlog/runtime/node';
-import { expect, it } from 'vitest';
+import type { FastifyInstance } from 'fastify';
+import { expect, it, vi } from 'vitest';
 import { bodyMsMax } from '../src/body.js';
 import { openGateway } from './open-gateway.js';
 import { selfSigned } from './self-signed.js';
@@ -77,5 +80,30 @@ it('refuses a body over HTTP/2 that never ends, and ends the request', async () 
   expect([refused[':status'], await text(put)]).toEqual([408, expect.stringContaining('within 300 seconds')]);
   await ended;
   session.close();
+  await gateway.stop();
+});
+
+it('spreads the handshakes of a burst over turns, newest first', async () => {
+  const tls = await selfSigned();
+  const turns: (() => void)[] = [];
+  const after: Clock['after'] = (delayMs, callback) => {
+    if (delayMs > 0) return nodeClock.after(delayMs, callback);
+    turns.push(callback);
+    return { cancel() {} };
+  };
+  const accepted: Socket[] = [];
+  const routes = ({ server }: FastifyInstance) => void server.on('connection', (socket) => accepted.push(socket));
+  const { url, gateway } = await openGateway({ tls }, { clock: { ...nodeClock, after }, routes });
+  const clients: TLSSocket[] = [];
+  for (let at = 0; at < 10; at += 1) {
+    clients.push(connectTls(Number(new URL(url).port), '127.0.0.1', { ca: tls.certificate }));
+    await vi.waitFor(() => expect(accepted[at]?.bytesRead).toBeGreaterThan(0), { interval: 1, timeout: 30_000 });
+  }
+  turns.shift()?.();
+  for (const client of clients.slice(6)) if (!client.authorized) await once(client, 'secureConnect');
+  expect(clients.filter(({ authorized }) => authorized)).toHaveLength(4);
+  while (turns.length > 0) turns.shift()!();
+  await Promise.all(clients.slice(0, 6).map((client) => once(client, 'secureConnect')));
+  for (const client of clients) client.destroy();
   await gateway.stop();
 });

@@ -4,6 +4,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { createServer as createTlsServer, type SecureContextOptions } from 'node:tls';
 import type { ServerTls } from '@commitlog/auth/server';
 import { type Address, ConnectionLimit, listenBacklog } from '@commitlog/runtime';
+import { paceHandshakes } from '@commitlog/runtime/internal';
 import type { KafkaServerInit, KafkaSockets } from '../kafka/sockets.js';
 
 /** Without `allowHalfOpen`, a producer with acks=0 loses its last appends when it disconnects. */
@@ -62,6 +63,7 @@ function secureServer(
     if (trust.signal.aborted) stream.destroy();
     if (!stream.destroyed) onSocket({ stream, from, certificate, distrusted: trust.signal });
   });
+  paceHandshakes(server, handshakeTimeout, setImmediate);
   server.on('connection', (socket: Socket) => {
     const key = keyOf(socket);
     handshakes.set(key, socket);

@@ -1,7 +1,8 @@
 import type { Http2Server, IncomingHttpHeaders, ServerHttp2Session, ServerOptions, Settings } from 'node:http2';
 import type { ListenOptions } from 'node:net';
-import type { PeerCertificate, TLSSocket } from 'node:tls';
+import { type PeerCertificate, type TLSSocket, Server as TlsServer } from 'node:tls';
 import { listenBacklog } from '@commitlog/runtime';
+import { paceHandshakes } from '@commitlog/runtime/internal';
 import { type ServerOptions as GrpcServerOptions, Server, type ServerCredentials } from '@grpc/grpc-js';
 import { requireCallInternals } from './base-call.js';
 import type { Connections } from './connections.js';
@@ -56,6 +57,7 @@ export function createGrpcServer(limits: Required<Limits>, components: GrpcServe
     http2Server.on('error', onError);
     contain(http2Server, onError);
     raiseBacklog(http2Server);
+    if (http2Server instanceof TlsServer) paceHandshakes(http2Server, limits.prefaceMs, setImmediate);
     routeProtocols(http2Server, limits.prefaceMs, protocols);
     http2Server.on('secureConnection', rememberCertificate);
     connections.watch(http2Server);
