@@ -49,8 +49,8 @@ describe('contexts', () => {
     await run('context add gone --servers 127.0.0.1:1 --insecure --deadline 200ms');
     expect(await names()).toEqual(['here', 'gone*']);
     expect((await run('log info')).err).toMatch(/no server answered within 200 ms\. 127\.0\.0\.1:1:/);
-    // A flag overrides the environment, which overrides the current context. The environment leaves
-    // the context's other settings in force, and its deadline is too short for a call that must succeed.
+    // A flag overrides the environment, which overrides the current context. The context's deadline
+    // stays in force with the environment's servers, and is too short for a call that must succeed.
     expect(await run('log info --context here')).toMatchObject({ status: 0 });
     expect(await run('log info --deadline 30s', { COMMITLOG_SERVERS: address! })).toMatchObject({ status: 0 });
     expect(await run('log info --context here', { COMMITLOG_SERVERS: '127.0.0.1:1' })).toMatchObject({ status: 0 });
