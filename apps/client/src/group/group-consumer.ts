@@ -14,6 +14,7 @@ import type { BatchPlace, LogRecord, RecordBatch } from '../public/record.js';
 import type { TransactOutput } from '../public/transactions.js';
 import { decode } from '../read/log-reading.js';
 import { Changes } from '../waiting/changes.js';
+import { isThenable } from '../waiting/thenable.js';
 import { BatchProcessor, type BatchProcessorInit } from './batch-processor.js';
 import { ConsumerEvents } from './consumer-events.js';
 import { Attempts } from './dead-letters/attempts.js';
@@ -196,9 +197,11 @@ export class GroupConsumer<T> implements Consumer<T> {
     const { codec, group } = this.#settings;
     const { world } = this.#with;
     // The results are encoded within the handler's span, so that they can carry its context.
-    const encoding = this.#observer.handler(async (record: LogRecord<T>, context) =>
-      encodedResults(await handler(record, context), codec, world),
-    );
+    const encoding = this.#observer.handler(async (record: LogRecord<T>, context) => {
+      const output = handler(record, context);
+      // During an `await`, the handler may run for another log, and reuse its buffers.
+      return encodedResults(isThenable(output) ? await output : output, codec, world);
+    });
     const init = { group, memberId: this.memberId, codec, handler: encoding };
     const onError = (error: CommitlogError): void => this.#events.callFailed(error);
     const processorOf: ProcessorOf = (worker, attempts) => {

@@ -1,10 +1,11 @@
 import { context, type Link, ROOT_CONTEXT, type Span, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
 import type { ConsumerObserver, Handler, HandlerInput, Transformer } from '../connection/consumer-observer.js';
 import type { CommitlogError } from '../errors.js';
-import type { HandlerContext } from '../public/handler.js';
+import type { HandlerContext, TransformOutput } from '../public/handler.js';
 import { headersOf, type LogRecord, type NewRecord, type Tombstone } from '../public/record.js';
 import { verdictOf } from '../public/verdicts.js';
 import { describeThrown } from '../thrown.js';
+import { isThenable } from '../waiting/thenable.js';
 import { stackText } from './stack-text.js';
 import { activeTrace, detached, originOf, tracer, withTraceHeaders } from './trace-context.js';
 
@@ -30,9 +31,11 @@ export class ConsumerObservation implements ConsumerObserver {
 
   transformer<T, U>(handler: Transformer<T, U>): Transformer<T, U> {
     if (!this.#hasTraceHeaders) return this.handler(handler);
-    return this.handler(async (record: LogRecord<T>, about) => {
-      const output = await handler(record, about);
-      return Array.isArray(output) ? output.map(withTrace<U>) : withTrace(output as NewRecord<U>);
+    const traced = (output: TransformOutput<U>): TransformOutput<U> =>
+      Array.isArray(output) ? output.map(withTrace<U>) : withTrace(output as NewRecord<U>);
+    return this.handler((record: LogRecord<T>, about) => {
+      const output = handler(record, about);
+      return isThenable(output) ? Promise.resolve(output).then(traced) : traced(output);
     });
   }
 
@@ -101,8 +104,7 @@ function runIn<Result>(span: Span, work: () => Result): Result {
   return context.with(trace.setSpan(ROOT_CONTEXT, span), () => {
     try {
       const result = work();
-      const isRunning = typeof (result as PromiseLike<unknown> | undefined)?.then === 'function';
-      return isRunning ? (Promise.resolve(result).then(succeeded, failed) as Result) : succeeded(result);
+      return isThenable(result) ? (Promise.resolve(result).then(succeeded, failed) as Result) : succeeded(result);
     } catch (error) {
       return failed(error);
     }

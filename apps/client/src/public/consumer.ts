@@ -225,8 +225,9 @@ export interface Consumer<T> extends AsyncIterable<ConsumedRecord<T>> {
   /**
    * Writes what a handler returns for each record to another log, exactly once: none, one or
    * several records, in the order of the input. Some of them get a header `commitlog-source`, which
-   * says how far the input was processed. Results are copied, so the handler and the codec may
-   * reuse their buffers.
+   * says how far the input was processed. Results are copied, so the codec and a synchronous
+   * handler may reuse their buffers. An `async` handler needs a buffer for each log, because it may
+   * run for another log before its promise delivers the result.
    *
    * **Promised:** the output log has the results of each input record once, and those of one input
    * record together, even if processes die at any point, are replaced or lose their connection. The

@@ -1,6 +1,6 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type Commitlog, connect, type LogHandle, type RecordOptions } from '../../src/index.js';
+import { bytes, type Commitlog, connect, type LogHandle, type LogRecord, type RecordOptions } from '../../src/index.js';
 
 let cluster: TestCluster;
 
@@ -37,7 +37,7 @@ describe.each([undefined, 2])('with %s partitions', (partitions) => {
     await ways[way]!(
       log,
       () => {
-        for (const bytes of [value, key, header]) bytes[0] = number;
+        for (const buffer of [value, key, header]) buffer[0] = number;
         number += 1;
         return { value, key, headers: { header } };
       },
@@ -65,4 +65,32 @@ test('a codec may use one buffer for all records of a batch', async () => {
   await using producer = log.producer();
   await producer.appendBatch([{ value: 5 }, { value: 6 }]);
   expect(await Array.fromAsync(log.read(), ({ value }) => value)).toEqual([1, 2, 3, 4, 5, 6]);
+});
+
+test.each([
+  ['transform', false],
+  ['transform', true],
+  ['transact', false],
+] as const)('%s may use one buffer for all logs (traceHeaders: %s)', async (way, traceHeaders) => {
+  await using client = await connect({ servers: cluster.addresses, insecure: true, deadline: '2min', traceHeaders });
+  const [input, output] = [`${way}-${traceHeaders}`, `${way}-${traceHeaders}-results`];
+  await client.logs.create(input, { partitions: 4 });
+  await client.logs.create(output);
+  await using consumer = client.consumer({ group: input, logs: input });
+  const buffer = Buffer.alloc(1);
+  const resultOf = ({ value }: LogRecord<Uint8Array>) => ({ value: buffer.fill(value) });
+  if (way === 'transform') void consumer.transform({ to: output, codec: bytes() }, resultOf);
+  else void consumer.transact((record) => [{ log: output, records: [resultOf(record)] }]);
+  const numbers = Array.from({ length: 250 }, (_, at) => at);
+  const stored: number[] = [];
+  while (stored.length < numbers.length) {
+    const round = numbers.slice(stored.length, stored.length + 50);
+    // The logs continue together after a pause, so that their handlers take turns.
+    consumer.pause();
+    await Promise.all(round.map((at) => client.log(input).append(Buffer.of(at), { key: `${at}` })));
+    consumer.resume();
+    const results = client.log(output).read({ from: { offset: stored.length }, follow: true, limit: round.length });
+    for await (const { value } of results) stored.push(value[0]!);
+  }
+  expect(stored.toSorted((one, other) => one - other)).toEqual(numbers);
 });

@@ -2,6 +2,7 @@ import type { groupsV1 } from '@commitlog/api/client';
 import type { Clock, Timer } from '@commitlog/runtime';
 import { CommitlogError } from '../../errors.js';
 import { verdictOf } from '../../public/verdicts.js';
+import { isThenable } from '../../waiting/thenable.js';
 
 /** As in `WorkerSettings`. */
 export interface HandlerLimits {
@@ -148,9 +149,4 @@ export class HandlerCalls {
 function checked<R>(result: R): R {
   if (verdictOf(result) !== undefined) throw result as Error;
   return result;
-}
-
-/** Whether the handler is still running. Some libraries return promises of their own. */
-function isThenable<R>(result: R | PromiseLike<R>): result is PromiseLike<R> {
-  return typeof (result as PromiseLike<R> | undefined)?.then === 'function';
 }

@@ -9,6 +9,7 @@ import type { HandlerContext, OutputRecord, TransformOutput } from '../../public
 import { encodeRecord, type LogRecord, type Tombstone, tombstoneOf } from '../../public/record.js';
 import { decode, wantedOf } from '../../read/log-reading.js';
 import type { StoredBatch } from '../../read/stream.js';
+import { isThenable } from '../../waiting/thenable.js';
 import type { Processor, ResultHooks } from '../processor.js';
 import type { StepWriter } from './step-writer.js';
 import {
@@ -75,7 +76,11 @@ export class TransformProcessor<T, U> implements Processor, ResultHooks {
       this.#reached(view.offset);
       const records = await this.#steps.resultsOf<T>(view, batch, {
         decode: () => decode(view, batch, codec),
-        handler: async (record, context) => this.#encoded(await handler(record, context), view, record.value),
+        handler: async (record, context) => {
+          const output = handler(record, context);
+          // During an `await`, the handler may run for another log, and reuse its buffers.
+          return this.#encoded(isThenable(output) ? await output : output, view, record.value);
+        },
       });
       if (records === undefined) return;
       if (!(await (records === 'dead letter' ? this.#skip(view.offset) : this.#steps.add(view, records)))) return;
