@@ -1,4 +1,5 @@
 import { context, type Link, ROOT_CONTEXT, type Span, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
+import { requireRecordFields } from '../append/batch-records.js';
 import type { ConsumerObserver, Handler, HandlerInput, Transformer } from '../connection/consumer-observer.js';
 import type { CommitlogError } from '../errors.js';
 import type { HandlerContext, TransformOutput } from '../public/handler.js';
@@ -115,6 +116,8 @@ function runIn<Result>(span: Span, work: () => Result): Result {
 function withTrace<U>(result: NewRecord<U> | Tombstone): NewRecord<U> | Tombstone {
   const active = activeTrace();
   if (active === undefined || !result) return result;
+  // The copy has only the known fields, so the later check would pass.
+  requireRecordFields(result);
   // A spread would lose the getters of a class.
   const { value, tombstone, key, producerTimeMs, headers = [] } = result as NewRecord<U> & Partial<Tombstone>;
   return {

@@ -116,6 +116,17 @@ test('each attempt runs in a linked span, whose context its results carry', asyn
   expect(namesIn(starter)).toEqual(['request']);
 });
 
+test('a traced result with an unknown field is refused', async () => {
+  const { client, log } = await open('typos', true);
+  await log.append('tea');
+  const errors: unknown[] = [];
+  const on = { deadLetter: ({ error }: { readonly error: unknown }) => void errors.push(error) };
+  await using consumer = client.consumer({ group: 'typos', logs: 'typos', maxAttempts: 1, on });
+  void consumer.transform({ to: 'default', codec: text() }, ({ value }) => ({ value, Key: 'ada' }));
+  await until('the record is processed', () => consumer.logs[0]?.cursor === 1);
+  expect(errors).toMatchObject([{ message: expect.stringContaining('a record has no field "Key"') }]);
+});
+
 test('a batch links to each valid origin once, and a given traceparent stays', async () => {
   const { client, log } = await open('mails', true);
   const given = ['wrong', `00-${'0'.repeat(32)}-${'c'.repeat(16)}-01`, `00-${'a'.repeat(32)}-${'b'.repeat(16)}-01`];
