@@ -59,11 +59,14 @@ export function requireFrom(from: ReadFrom): void {
     if ('lineage' in from && from.lineage !== undefined && typeof from.lineage !== 'string') {
       throw invalidCall(`from.lineage: expected that of an earlier read, got ${inspect(from.lineage)}`);
     }
-    const count = 'offset' in from ? from.offset : 'last' in from ? from.last : undefined;
-    if (isCount(count) || ('time' in from && Number.isSafeInteger(from.time))) return;
+    // A read goes by the fields that are there, so none of them may be `undefined`.
+    const isValid = (name: string): boolean =>
+      (name === 'time' ? Number.isSafeInteger : isCount)(Reflect.get(from, name));
+    const given = ['offset', 'time', 'last'].filter((name) => name in from);
+    if (given.length > 0 && given.every(isValid)) return;
   }
   throw invalidCall(
-    `from: expected 'start', 'end', { offset }, { time } or { last }, each a whole number, got ${JSON.stringify(from)}`,
+    `from: expected 'start', 'end', { offset }, { time } or { last }, each a whole number, got ${inspect(from)}`,
   );
 }
 
