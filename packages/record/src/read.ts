@@ -52,6 +52,11 @@ export class RecordView implements RecordInput {
     return appendTimeOf(this.#batch);
   }
 
+  /** If false, {@link headers} is empty. Decodes nothing. */
+  get mayHaveHeaders(): boolean {
+    return this.#headerCount > 0;
+  }
+
   /**
    * Decoded each time it is read. The walk has checked that it can be decoded. Does not contain the
    * request of a batch.

@@ -120,6 +120,7 @@ export class LogRecord<T> implements Appended {
     this.timeMs = place.timeMs;
     this.producerTimeMs = view.time;
     this.#view = view;
+    if (view.mayHaveHeaders) Object.defineProperty(this, 'headers', ownHeaders);
   }
 
   /** Whether the record deletes its key. Its value is then empty, or `null` with `json()`. */
@@ -137,6 +138,12 @@ export class LogRecord<T> implements Appended {
     return this.#view.headers.find(({ key }) => key === name)?.value;
   }
 }
+
+/** A copy such as `{ ...record, value }` has only own fields, and would lose the headers. */
+const ownHeaders: PropertyDescriptor = {
+  ...Object.getOwnPropertyDescriptor(LogRecord.prototype, 'headers'),
+  enumerable: true,
+};
 
 const placeFields: ReadonlySet<string> = new Set(['offset', 'partition', 'term', 'timeMs', 'log', 'ack']);
 
