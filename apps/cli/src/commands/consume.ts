@@ -1,11 +1,12 @@
 import { lettersNameOf, partitionName, sourceNameOf } from '@commitlog/api';
 import { identify } from '@commitlog/backup/internal';
-import type { LogHandle, ReadFrom } from '@commitlog/client';
+import type { Commitlog, LogHandle, ReadFrom } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
 import { type Command, Option } from 'commander';
 import { withConnection } from '../connection.js';
 import { CommandError } from '../errors.js';
 import { consumeGroup, type MemberOptions } from '../groups/consume-group.js';
+import { matchingLogs } from '../groups/matching-logs.js';
 import type { Invocation } from '../invocation.js';
 import { integer, listOf, nonEmpty } from '../kinds.js';
 import { type LogClientOptions, openTarget, type Target, withClient, withLogFlags } from '../log-client.js';
@@ -128,7 +129,23 @@ async function consumeAsMember(
   if (wrong) throw new CommandError('usage', `${wrong} and --group contradict each other: leave one of them out`);
   const { from, follow = true, limit = Number.POSITIVE_INFINITY, ...others } = options;
   const settings = { ...others, follow, limit, from: from as MemberOptions['from'] };
-  await withClient(options, invocation, (client, signal) => consumeGroup(client, settings, signal, invocation));
+  await withClient(options, invocation, async (client, signal) => {
+    await untilAborted(refuseSharedOffset(client, settings), signal);
+    await consumeGroup(client, settings, signal, invocation);
+  });
+}
+
+/**
+ * The group would skip that number of records in each log, and store the cursors.
+ *
+ * @throws CommandError `usage`
+ */
+async function refuseSharedOffset(client: Commitlog, { from, logs }: MemberOptions): Promise<void> {
+  if (typeof from !== 'object' || !('offset' in from) || from.offset === 0) return;
+  const matching = await matchingLogs(client, logs);
+  if (matching.length <= 1) return;
+  const message = `--log matches ${matching.length} logs, and each log has its own offsets: give --from a time, or --log one log, such as "${matching[0]}"`;
+  throw new CommandError('usage', message);
 }
 
 function consume(options: ReadingFrom, invocation: Invocation): Promise<void> {

@@ -60,3 +60,20 @@ it('exits with 3 when it cannot save its cursors at the end', async () => {
     err: expect.stringContaining('could not save the cursor of group "billing" in log "default"'),
   });
 });
+
+it('refuses one offset as the start of several logs, and moves no cursor', async () => {
+  const cluster = await createTestCluster({ nodes: 1 });
+  onTestFinished(() => cluster.stop());
+  await using client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadline: '1min' });
+  await client.logs.create('orders', { partitions: 2 });
+  for (const log of ['orders/0', 'orders/1']) await client.log(log).appendBatch([{ value: 'tea' }, { value: 'jam' }]);
+  const environment = { COMMITLOG_INSECURE: 'true', COMMITLOG_SERVERS: cluster.addresses.join() };
+  const consume = (...args: string[]) => typed(['consume', '--group', 'g', '--no-follow', ...args], { environment });
+
+  for (const log of ['orders', 'orders/*']) {
+    const refusal = { status: 2, out: '', err: expect.stringContaining('each log has its own offsets') };
+    expect(await consume('--log', log, '--from', '1')).toMatchObject(refusal);
+  }
+  expect(await consume('--log', 'orders/0', '--from', '1')).toMatchObject({ status: 0, out: 'jam\n' });
+  expect(await consume('--log', 'orders', '--from', '0')).toMatchObject({ status: 0, out: 'tea\njam\n' });
+});
