@@ -110,9 +110,9 @@ export class GroupOutput {
     step?: ResultStep,
   ): Promise<WriteOutcome> {
     const last = records.at(-1)!;
-    const own = last.headers ?? [];
-    // A handler may have copied the source header of its input.
-    const headers = this.#source ? [...own, this.#source] : own.filter((header) => !isSource(header));
+    // A handler may have copied the source header of its input. Those would add up in a cycle.
+    const own = last.headers?.filter((header) => !isSource(header)) ?? [];
+    const headers = this.#source ? [...own, this.#source] : own;
     const batch = [...records.slice(0, -1), { ...last, headers }];
     let attempt: Attempt | undefined;
     const outcome = await this.#untilDone<WriteOutcome>('append', async () => {
