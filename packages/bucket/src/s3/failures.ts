@@ -79,9 +79,14 @@ export function errorOf(failure: Failure, request: FailedRequest, target: Target
   const name = /^[A-Za-z_.]{1,48}$/.exec(failure.Code ?? failure.code ?? '')?.[0];
   const details = [target.endpoint ?? `AWS ${target.region}`, status && `HTTP ${status}`, name].filter(Boolean);
   const needsPatience = isThrottled(failure, request) || (request.hasWorked && failure.Code === 'ExpiredToken');
-  const isTemporary = needsPatience || (request.hasWorked && refusedKeys.test(failure.Code ?? ''));
+  const isTemporary = needsPatience || (request.hasWorked && mayPass(failure));
   const message = `${problem} (${details.join(', ')})`;
   return new BucketError(isTemporary ? 'temporary' : code, request.url, message, { needsPatience });
+}
+
+/** An answer without S3's error code comes from a proxy, for example while the server restarts. */
+function mayPass({ Code, $response }: Failure): boolean {
+  return Code === undefined ? $response !== undefined : refusedKeys.test(Code);
 }
 
 function isThrottled({ Code, $response }: Failure, { hasWorked }: FailedRequest): boolean {

@@ -80,6 +80,10 @@ it.each([
   [400, 'ExpiredToken', 'settings', 'patience'],
   [403, 'InvalidAccessKeyId', 'settings', 'temporary'],
   [403, 'AccessDenied', 'settings', 'settings'],
+  [404, 'NoSuchBucket', 'settings', 'settings'],
+  [404, '', 'settings', 'temporary'],
+  [403, '', 'settings', 'temporary'],
+  [302, '', 'settings', 'temporary'],
 ])('treats %i %s as %s at first, and as %s after a success', async (status, code, first, later) => {
   const { open, requests } = await mock((response) =>
     requests.length === 2 ? response.end() : refuse(response, status, code),
