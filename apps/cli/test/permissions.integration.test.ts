@@ -169,7 +169,7 @@ it('backup warns of a fork whose source the client may not read', async () => {
   await create('team/orders', 'secret');
   await fork('team/whole', 'team/orders');
   await fork('team/part', 'secret');
-  expect(await runAsTeam('backup', 'backup')).toMatchObject({
+  expect(await runAsTeam('backup', 'backup', '--partial')).toMatchObject({
     status: 0,
     err: expect.stringMatching(/^commitlog: warning: the backup has only the own records of the fork "team\/part": /),
   });
@@ -190,7 +190,7 @@ it('backup does not warn of a trimmed fork, or of one that it cannot read', asyn
 it.each([
   [['default, consume', 'orders*, consume', 'group:*, join'], 'has logs that'],
   [['*, consume'], 'has consumer groups that'],
-])('backup warns that it is incomplete with %j, and names nothing hidden', async (grants, hidden) => {
+])('backup fails with %j unless a part is meant, and names nothing hidden', async (grants, hidden) => {
   const { root, create, runAsTeam } = await nodeWith(...grants);
   await create('orders');
   expect(await runAsTeam('backup', 'backup', '--require-complete')).toMatchObject({ status: 0, err: '' });
@@ -199,9 +199,11 @@ it.each([
 
   const { status, err } = await runAsTeam('backup', 'backup');
 
-  expect({ status, err }).toEqual({ status: 0, err: expect.stringContaining(hidden) });
+  expect({ status, err }).toEqual({ status: 1, err: expect.stringMatching(`${hidden}.*--partial`) });
   expect(err).not.toMatch(/payments|billing/);
   expect(await runAsTeam('backup', 'backup', '--require-complete')).toMatchObject({ status: 1 });
+  expect(await runAsTeam('backup', 'backup', '--partial')).toMatchObject({ status: 0, err: '' });
+  expect(await runAsTeam('backup', 'backup', '--partial', '--require-complete')).toMatchObject({ status: 2 });
 });
 
 it('names similar logs to a client that may only administer them', async () => {

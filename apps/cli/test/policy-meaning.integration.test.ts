@@ -50,7 +50,7 @@ it('a denial of a partitioned log covers its partitions and dead letters', async
     'on log "orders-secret",',
   );
   expect((await runAsTeam('consume', '--log', 'orders-secret', '--group', 'mine')).status).toBe(4);
-  const backup = await runAsTeam('backup', 'copy', '--json');
+  const backup = await runAsTeam('backup', 'copy', '--partial', '--json');
   expect(backup).toMatchObject({ status: 0, out: expect.stringContaining('orders-eu/0') });
   expect(backup.out).not.toContain('orders-secret');
 });

@@ -131,7 +131,7 @@ backup:
   # Removes older restore points and the records that only they need, such as 30d. Default: never.
   keepWithin: ""
   # Fails a run whose backup lacks logs or groups, for example because an access rule denies them.
-  requireComplete: false
+  requireComplete: true
   # Pauses the schedule, for example during a restore.
   suspend: false
   # Ends a run after this time, because a stuck one would block all later runs.

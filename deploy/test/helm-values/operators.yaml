@@ -37,7 +37,7 @@ backup:
   conditionalWrites: false
   serviceAccountName: backup
   keepWithin: 30d
-  requireComplete: true
+  requireComplete: false
 networkPolicy:
   enabled: true
 archive:

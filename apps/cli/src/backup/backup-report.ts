@@ -71,9 +71,24 @@ function addedText(added: number, repaired: number): string {
 }
 
 /** A message for each file of the backup that stays damaged. */
-export function damageLines(result: BackupResult): readonly string[] {
+function damageLines(result: BackupResult): readonly string[] {
   if (result.kind === 'one-log') return result.damage;
   return result.logs.flatMap(({ entry, damage }) => damage.map((each) => `the log "${entry.name}": ${each}`));
+}
+
+/** Whether the backup has damage, or lacks records that the archive could not return. */
+export function lacksRecords(result: BackupResult): boolean {
+  const hasUnreadable = result.kind === 'cluster' && result.logs.some(({ entry }) => entry.unreadable !== undefined);
+  return hasUnreadable || damageLines(result).length > 0;
+}
+
+/** The message for a run whose client may not see all logs and groups. */
+export function hiddenProblem(result: BackupResult): string | undefined {
+  if (result.kind !== 'cluster') return undefined;
+  const { hidden } = result;
+  const unseen = [...(hidden.logs ? ['logs'] : []), ...(hidden.groups ? ['consumer groups'] : [])];
+  if (unseen.length === 0) return undefined;
+  return `the backup is incomplete: the cluster has ${unseen.join(' and ')} that this client may not see. It needs the permission "consume" for all logs, and "join" for all groups. To back up only what it may see, add --partial`;
 }
 
 /** What `backup` prints on standard error. */
@@ -92,9 +107,7 @@ function setAsideWarning(copy: string): string {
   return `the backup keeps records of an unfinished run or a lost list, which a restore does not use. Delete them with --delete-copy ${copy}`;
 }
 
-function warningsOf(update: ClusterUpdate): readonly string[] {
-  const { hidden, earlierCopies, partialForks } = update;
-  const unseen = [...(hidden.logs ? ['logs'] : []), ...(hidden.groups ? ['consumer groups'] : [])];
+function warningsOf({ earlierCopies, partialForks }: ClusterUpdate): readonly string[] {
   return [
     ...listed(
       'these earlier copies of compacted logs still have any values that were erased since',
@@ -105,11 +118,6 @@ function warningsOf(update: ClusterUpdate): readonly string[] {
       (fork) =>
         `the backup has only the own records of the fork "${fork}": the others need the permission consume for its source, or were purged`,
     ),
-    ...(unseen.length === 0
-      ? []
-      : [
-          `the backup is incomplete: the cluster has ${unseen.join(' and ')} that this client may not see. It needs the permission "consume" for all logs, and "join" for all groups`,
-        ]),
   ];
 }
 

@@ -2,7 +2,7 @@ import { type BlockingTransaction, blockingText } from '@commitlog/api';
 import { type BackupPlace, backUp, deleteCopies, listPoints } from '@commitlog/backup';
 import { clearerUnit, timeUnits } from '@commitlog/runtime';
 import { type Command, Option } from 'commander';
-import { backupMessages, backupReport, damageLines, pointsReport } from '../backup/backup-report.js';
+import { backupMessages, backupReport, hiddenProblem, lacksRecords, pointsReport } from '../backup/backup-report.js';
 import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../backup/place-options.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
 import { exitStatus, statusOf } from '../errors.js';
@@ -23,14 +23,14 @@ interface Age {
 interface BackupOptions extends ConnectionOptions, PlaceOptions {
   readonly log?: string;
   readonly keepWithin?: Age;
-  readonly requireComplete?: boolean;
+  readonly partial?: boolean;
   readonly repair?: boolean;
   readonly list?: boolean;
   readonly deleteCopy?: readonly string[];
 }
 
 /** The flags of a run, which the other actions refuse. */
-const ofRun = ['keepWithin', 'requireComplete', 'repair'];
+const ofRun = ['keepWithin', 'partial', 'requireComplete', 'repair'];
 
 export function backupCommand(parent: Command, invocation: Invocation): void {
   withPlaceOptions(withConnection(parent.command('backup')))
@@ -44,7 +44,8 @@ export function backupCommand(parent: Command, invocation: Invocation): void {
       'remove older restore points, and the records that only they need, such as 30d (default: no record is removed)',
       ageOf,
     )
-    .option('--require-complete', 'exit with 1 if the backup lacks logs, groups or records that the cluster has')
+    .option('--partial', 'exit with 0 although the cluster has logs or groups that you may not read')
+    .addOption(new Option('--require-complete', 'exit with 1 in that case, as by default').conflicts('partial'))
     .option('--repair', 'also check all earlier records, and copy damaged ones again')
     .addOption(new Option('--list', 'only list the restore points; needs no cluster').conflicts(ofRun))
     .addOption(
@@ -88,7 +89,7 @@ function ageOf(text: string): Age {
 
 async function run(place: BackupPlace, options: BackupOptions, invocation: Invocation): Promise<void> {
   const { world } = invocation;
-  const { log, repair: repairs, keepWithin } = options;
+  const { log, repair: repairs, keepWithin, partial = false } = options;
   const progress = new Progress(world.err, world.clock);
   const onProgress = (name: string, left: number): void =>
     progress.show(() => `backing up ${name}: ${some(left, 'record')} left`);
@@ -106,11 +107,12 @@ async function run(place: BackupPlace, options: BackupOptions, invocation: Invoc
     const result = await running.finally(() => progress.end());
     invocation.print(backupReport(result, place.name, log));
     for (const message of backupMessages(result)) world.err.write(`commitlog: ${visibleLines(message)}\n`);
-    if (keepWithin?.problem !== undefined) world.err.write(`commitlog: ${visibleLines(keepWithin.problem)}\n`);
+    const problems = [partial ? undefined : hiddenProblem(result), keepWithin?.problem].filter(
+      (each) => each !== undefined,
+    );
+    for (const problem of problems) world.err.write(`commitlog: ${visibleLines(problem)}\n`);
     const [failure] = result.kind === 'cluster' ? [...result.failures, ...result.groupFailures] : [];
-    const isRefused = options.requireComplete && result.kind === 'cluster' && result.isIncomplete;
     if (failure !== undefined) invocation.status = statusOf(failure.error);
-    else if (isRefused || keepWithin?.problem !== undefined || damageLines(result).length > 0)
-      invocation.status = exitStatus.negative;
+    else if (problems.length > 0 || lacksRecords(result)) invocation.status = exitStatus.negative;
   });
 }

@@ -164,7 +164,7 @@ async function withArchivedRecords() {
 it('continues a backup after the archive has lost records that the backup has', async () => {
   const { run, restore } = await withArchivedRecords();
 
-  expect(await run('backup backup --require-complete')).toMatchObject({ status: 0, err: '' });
+  expect(await run('backup backup')).toMatchObject({ status: 0, err: '' });
   expect((await restore('backup whole')).out).toMatch(/audit +4 +0 to 3/);
 });
 
@@ -172,9 +172,9 @@ it('copies the records and cursors after a lost object, and completes them in a 
   const { dir, run, restore, node, archived, bucket } = await withArchivedRecords();
   for await (const _ of node.client.log('audit').read({ cursor: 'billing', from: 'end' }));
 
-  for (const value of ['salt', 'rice']) {
-    await node.client.log('audit').append(value);
-    const incomplete = await run('backup new --require-complete');
+  for (const command of ['backup new', 'backup new --partial']) {
+    await node.client.log('audit').append('salt');
+    const incomplete = await run(command);
     expect(incomplete).toMatchObject({ status: 1, err: expect.stringContaining('lacks records before offset 3') });
   }
   expect(await restore('new none')).toMatchObject({ status: 1, err: expect.stringContaining('damaged: 0 to 2') });
@@ -184,7 +184,7 @@ it('copies the records and cursors after a lost object, and completes them in a 
   expect(await readdir(join(dir, 'new/logs'))).toEqual(copies);
 
   for (const [key, content] of archived) bucket.objects.set(key, content);
-  expect(await run('backup new --repair --require-complete')).toMatchObject({ status: 0, err: '' });
+  expect(await run('backup new --repair')).toMatchObject({ status: 0, err: '' });
   expect((await restore('new whole')).out).toMatch(/audit +6 +0 to 5/);
 });
 

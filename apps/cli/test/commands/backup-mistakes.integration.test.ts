@@ -78,9 +78,12 @@ it('drops a deleted log from the backup of a client that may only consume', asyn
   const as = (name: string, ...args: string[]) =>
     run(...args, ...flags, '--tls-cert', `${name}.crt`, '--tls-key', `${name}.key`);
   for (const log of ['orders-eu', 'orders-us']) await as('root', 'log', 'create', log, '--replicas', '1');
-  expect(await as('copier', 'backup', 'backup')).toMatchObject({ status: 0 });
+  expect(await as('copier', 'backup', 'backup', '--partial')).toMatchObject({ status: 0 });
   await as('root', 'log', 'delete', 'orders-us', '--yes');
-  expect(await as('copier', 'backup', 'backup')).toMatchObject({ status: 0, err: expect.stringContaining('vanished') });
+  expect(await as('copier', 'backup', 'backup', '--partial')).toMatchObject({
+    status: 0,
+    err: expect.stringContaining('vanished'),
+  });
   const { logs } = JSON.parse(await readFile(join(dir, 'backup/BACKUP.json'), 'utf8'));
   expect(logs).toMatchObject([{ name: 'orders-eu' }]);
 });
@@ -99,7 +102,7 @@ it('lists a renamed log once, also if the client may not read its old name', asy
   await as('root', 'backup', 'backup');
   await as('root', 'log', 'delete', 'old', '--yes');
   await as('root', 'log', 'undelete', 'old', '--as', 'new');
-  expect(await as('copier', 'backup', 'backup')).toMatchObject({ status: 0, err: '' });
+  expect(await as('copier', 'backup', 'backup', '--partial')).toMatchObject({ status: 0, err: '' });
   const { logs } = JSON.parse(await readFile(join(dir, 'backup/BACKUP.json'), 'utf8'));
   expect(logs).toMatchObject([{ name: 'default' }, { name: 'new' }]);
 });

@@ -355,7 +355,7 @@ it('checks all permissions before it writes', async () => {
   await create('orders', 'shared');
   await root.groups.reset('mine', { logs: ['orders', 'shared'], to: 'end' });
   await root.groups.reset('theirs', { logs: ['shared'], to: 'end' });
-  expect(await runAsTeam('backup', 'backup')).toMatchObject({ status: 0 });
+  expect(await runAsTeam('backup', 'backup', '--partial')).toMatchObject({ status: 0 });
   const restore = (line: string) => runAsTeam('log', 'restore', '--from', 'backup', ...line.split(' '));
   expect((await restore('orders --as a1')).err).toContain('may not produce on log "a1"');
   expect((await restore('orders --as c1')).err).toContain('may not admin on log "c1"');

@@ -41,8 +41,8 @@ spec:
                 {{- with $backup.keepWithin }}
                 - {{ printf "--keep-within=%s" . | quote }}
                 {{- end }}
-                {{- if $backup.requireComplete }}
-                - --require-complete
+                {{- if not $backup.requireComplete }}
+                - --partial
                 {{- end }}
                 {{- with $backup.endpoint }}
                 - {{ printf "--s3-endpoint=%s" . | quote }}
