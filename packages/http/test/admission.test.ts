@@ -18,7 +18,7 @@ it('spreads a burst of reads over turns, and lets an append pass', async () => {
     },
     { ...nodeClock, after },
   );
-  const visit = (method: string) => authorize({ method, headers: {}, remoteAddress: '127.0.0.1' });
+  const visit = async (method: string) => await authorize({ method, headers: {}, remoteAddress: '127.0.0.1' });
   const visits = [...Array.from({ length: 1000 }, () => visit('GET')), visit('POST')];
   await nextTurn();
   expect(begun).toContain('POST');

@@ -11,6 +11,7 @@ test('a result replaces the source header that it has copied from its input', as
   await log.append('', { headers: { by: 'ada' } });
   await using consumer = client.consumer({ group: 'rounds', logs: 'default' });
   void consumer.transform({ to: 'default', codec: text() }, (record) =>
+    // oxlint-disable-next-line typescript/no-misused-spread -- programs copy records this way
     record.value.length < 3 ? { ...record, value: `${record.value}+` } : undefined,
   );
   const { headers } = (await Array.fromAsync(log.read({ follow: true, limit: 4 }))).at(-1)!;

@@ -24,5 +24,6 @@ test.each([
     encodeBatch([{ value: Buffer.from(value), key: Buffer.from('table'), headers: [header], time: 1 }]),
   );
   const record = new LogRecord(view!, { term: 1, timeMs: 1 }, text());
+  // oxlint-disable-next-line typescript/no-misused-spread -- programs copy records this way
   expect(recordsOf([{ ...record }], text(), 2)).toMatchObject([{ headers: [header] }]);
 });
