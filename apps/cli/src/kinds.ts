@@ -30,6 +30,11 @@ export function withClearUnit<T>(units: Units, parse: (text: string) => T): (tex
   };
 }
 
+/** A limit, which is `Infinity` for the text `unlimited`. */
+export function limit(parse: (text: string) => number): (text: string) => number {
+  return (text) => (text === 'unlimited' ? Number.POSITIVE_INFINITY : parse(text));
+}
+
 /** Text that must not be empty. `"$NODE"` is empty if the variable is not set. */
 export function nonEmpty(text: string): string {
   if (text.trim() !== '') return text;

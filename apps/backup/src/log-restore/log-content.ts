@@ -11,7 +11,7 @@ import { type ChosenLog, logsOf } from './chosen-log.js';
 import type { Extent } from './restore-messages.js';
 
 /** The records of a log or a partition in a backup. `batches` can be read once. */
-export interface PartContent extends Extent, Pick<LogToRestore, 'batches' | 'settings'> {}
+export interface PartContent extends Extent, Pick<LogToRestore, 'batches'> {}
 
 export interface LogContent {
   /** In the order of {@link logsOf}. */
@@ -24,6 +24,7 @@ export interface LogContent {
 interface Options {
   /** The path or address of the backup. */
   readonly from: string;
+  readonly retentionMs: number | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -41,6 +42,8 @@ export async function contentOf(source: FoundBackup, chosen: ChosenLog, options:
   };
   // Only its address tells a backup without ids from another.
   const digest = createHash('sha256').update(source.clusterId ?? options.from);
+  // A restore that is continued keeps the settings with which it has begun.
+  if (options.retentionMs !== undefined) digest.update(`retention ${options.retentionMs}`);
   const logs = logsOf(chosen);
   const parts: PartContent[] = [];
   for (const [at, { id, settings, batches, compacted, emptyAt, isClosed = false }] of others.entries()) {
@@ -57,7 +60,7 @@ export async function contentOf(source: FoundBackup, chosen: ChosenLog, options:
       for (const batch of part.batches) digest.update(batch.subarray(0, headerBytes));
     }
     const lastAppendTimeMs = compacted?.end.appendTime ?? 0;
-    parts.push({ settings, batches: explained(batches), firstOffset, endOffset, lastAppendTimeMs, isClosed });
+    parts.push({ batches: explained(batches), firstOffset, endOffset, lastAppendTimeMs, isClosed });
   }
   return { parts, digest: digest.digest('hex'), warnings };
 }

@@ -1,18 +1,19 @@
 import { Buffer } from 'node:buffer';
 import { defaultLog, isLogName, logNameProblem, type logsV1, type RestoreCalls } from '@commitlog/api';
 import type { Commitlog, Logs } from '@commitlog/client';
-import { appendTimeOf, nextOffsetOf } from '@commitlog/record';
-import { type Clock, mapAtOnce } from '@commitlog/runtime';
+import { nextOffsetOf } from '@commitlog/record';
+import { mapAtOnce } from '@commitlog/runtime';
 import type { BackupPlace } from '../backup-place.js';
 import { BackupError } from '../errors.js';
 import type { FoundBackup, Selection } from '../restore/backup-source.js';
+import { checkExpiry, type ExpiryOptions, withRetention } from '../restore/expiry.js';
 import { timeText } from '../words.js';
 import { chosenLog, logsOf, pointWith, withoutDeadLetters } from './chosen-log.js';
 import { cursorRequests } from './cursor-requests.js';
 import { contentOf, type PartContent } from './log-content.js';
 import { describedLogs, partNames } from './restore-messages.js';
 
-export interface LogRestoreOptions extends Pick<Selection, 'atMs' | 'allRecords'> {
+export interface LogRestoreOptions extends Pick<Selection, 'allRecords'>, ExpiryOptions {
   /** The name of a log or a partitioned log in the backup. */
   readonly name: string;
   /** The name that it gets. Default: the same. */
@@ -50,10 +51,8 @@ export interface RestoredLog {
 }
 
 interface FillOptions {
-  readonly target: string;
   readonly signal: AbortSignal;
   readonly onProgress: (progress: LogRestoreProgress) => void;
-  readonly onWarning: (warning: string) => void;
 }
 
 /** One log or partition that is being filled. */
@@ -61,7 +60,6 @@ interface Filling {
   readonly log: string;
   readonly logId: string;
   readonly signal: AbortSignal;
-  readonly onBatch: (batch: Buffer) => void;
   readonly onReached: (offset: number) => void;
 }
 
@@ -84,7 +82,7 @@ export async function restoreLog(
   options: LogRestoreOptions,
 ): Promise<RestoredLog> {
   const { name, as: target = name, cursors = true, force = false, signal = new AbortController().signal } = options;
-  const { onProgress = () => {}, onWarning = () => {} } = options;
+  const { retentionMs, onProgress = () => {}, onWarning = () => {} } = options;
   const calls = logs.restoreCalls as RestoreCalls | undefined;
   if (calls === undefined) throw new TypeError('client: expected one of a current @commitlog/client');
   requireTarget(target);
@@ -92,7 +90,7 @@ export async function restoreLog(
     throw new BackupError('usage', `expected a backup, but ${place.name} is the data directory of a node`);
   }
   const { source, note } = await sourceOf(place, logs, options);
-  const found = chosenLog(source, name, target);
+  const found = chosenLog(withRetention(source, options), name, target);
   // Without the cursors of replays, the letters that were replayed long ago would be pending again.
   const wanted = cursors ? found : withoutDeadLetters(found, 'with --no-cursors');
   const groups = cursors ? source.groups : [];
@@ -105,16 +103,19 @@ export async function restoreLog(
   for (const request of cursorRequests(groups, wanted, unknown)) {
     await calls.addCursors({ ...request, isDryRun: true }, signal);
   }
-  const { parts, digest, warnings } = await contentOf(source, wanted, { from: place.name, signal });
+  const ids = new Set(logsOf(wanted).map(({ log }) => log.id));
+  const asBackedUp = source.others.filter(({ log }) => ids.has(log.id));
+  const expiry = await checkExpiry(asBackedUp, options, { nowMs: place.clock.wallMs(), signal });
+  const { parts, digest, warnings } = await contentOf(source, wanted, { from: place.name, retentionMs, signal });
   const pointTimeMs = source.point?.timeMs;
   const point = { source: digest, pointTimeMs: pointTimeMs === undefined ? undefined : BigInt(pointTimeMs) };
   const request = { name: target, isDryRun: false, ...point, ...describedLogs(wanted, parts) };
   const { id, logIds, deadLetters } = await calls.begin(request, signal, partitions);
   const chosen = deadLetters.length > 0 ? wanted : withoutDeadLetters(wanted, 'until all nodes are upgraded');
-  for (const warning of [note ?? [], chosen.warnings, warnings].flat()) onWarning(warning);
+  for (const warning of [note ?? [], chosen.warnings, warnings, expiry].flat()) onWarning(warning);
   const targets = [...names.map((log, at) => ({ log, logId: logIds[at]! })), ...deadLetters];
   const filled = targets.map((each, at) => ({ ...each, ...parts[at]! }));
-  await fillAll(filled, { target, signal, onProgress, onWarning }, { calls, clock: place.clock });
+  await fillAll(filled, { signal, onProgress }, calls);
   const requests = cursorRequests(groups, chosen, targets);
   for (const each of requests) await calls.addCursors(each, signal);
   await calls.finish({ name: target, id, force }, signal, partitions);
@@ -126,25 +127,19 @@ export async function restoreLog(
 
 async function fillAll(
   parts: readonly (PartContent & logsV1.HiddenLog)[],
-  { target, signal, onProgress, onWarning }: FillOptions,
-  { calls, clock }: { readonly calls: RestoreCalls; readonly clock: Clock },
+  { signal, onProgress }: FillOptions,
+  calls: RestoreCalls,
 ): Promise<void> {
   const totalOffsets = parts.reduce((sum, { firstOffset, endOffset }) => sum + endOffset - firstOffset, 0);
-  let [doneOffsets, hasWarned] = [0, false];
+  let doneOffsets = 0;
   await mapAtOnce(parts, fillingMax, (part) => {
-    const { maxAgeMs = Number.POSITIVE_INFINITY } = part.settings.retention;
     let reached = part.firstOffset;
     const onReached = (offset: number): void => {
       doneOffsets += offset - reached;
       reached = offset;
       onProgress({ doneOffsets, totalOffsets });
     };
-    const onBatch = (batch: Buffer): void => {
-      if (hasWarned || clock.wallMs() - appendTimeOf(batch) <= maxAgeMs) return;
-      hasWarned = true;
-      onWarning(`some records are older than the retention of "${target}", which removes them after the restore`);
-    };
-    return fill(part, { log: part.log, logId: part.logId, signal, onBatch, onReached }, calls);
+    return fill(part, { log: part.log, logId: part.logId, signal, onReached }, calls);
   });
 }
 
@@ -187,7 +182,7 @@ function requireTarget(name: string): void {
 
 /** Sends the batches that the log lacks. Another caller may send the same ones meanwhile. */
 async function fill({ batches, endOffset }: PartContent, filling: Filling, calls: RestoreCalls): Promise<void> {
-  const { log, logId, signal, onBatch, onReached } = filling;
+  const { log, logId, signal, onReached } = filling;
   let reached = 0;
   let pending: Buffer[] = [];
   let pendingBytes = 0;
@@ -203,7 +198,6 @@ async function fill({ batches, endOffset }: PartContent, filling: Filling, calls
   if (await send()) return;
   for await (const batch of batches) {
     signal.throwIfAborted();
-    onBatch(batch);
     if (pendingBytes > 0 && pendingBytes + batch.length > requestBytes && (await send())) return;
     if (nextOffsetOf(batch) <= reached) continue;
     // The reader of the backup may use its buffer again.

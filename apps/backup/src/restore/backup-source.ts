@@ -81,7 +81,10 @@ async function clusterAt(points: readonly Point[], selection: Selection, place: 
   const logs = await mapAtOnce(
     entries.filter(({ entry }) => !entry.isErased),
     openedMax,
-    async ({ entry, log, point }) => ({ log, found: await recordsOf(entry, extentOf(point, entry, selection), place) }),
+    async ({ entry, log, point }) => {
+      const found = await recordsOf(entry, extentOf(point, entry, selection), place);
+      return { log, found: { ...found, pointTimeMs: point.timeMs } };
+    },
   );
   const groups = new Map<string, GroupToRestore>();
   for (const group of parts.flatMap((part) => part.groups)) {

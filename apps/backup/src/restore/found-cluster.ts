@@ -5,6 +5,8 @@ import type { LogCopy } from '../log-copy.js';
 export interface FoundRecords {
   /** The newest first. */
   readonly copies: readonly LogCopy[];
+  /** The time of the restore point that the log comes from, if a backup is the only source. */
+  readonly pointTimeMs?: number | undefined;
   /** Why further copies cannot be read. */
   readonly unreadable?: readonly Error[];
   /** Whether nothing was appended to the log. */

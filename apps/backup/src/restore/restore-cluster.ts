@@ -10,12 +10,13 @@ import { BackupError } from '../errors.js';
 import { makeDirectory, unreadable } from '../files.js';
 import type { SourceArchive } from './archived-copy.js';
 import type { Selection } from './backup-source.js';
+import { checkExpiry, type ExpiryOptions, withRetention } from './expiry.js';
 import type { Side } from './intact-records.js';
 import { lossesInWords, noRecordsError, requireIntact } from './losses.js';
 import { type Loss, planRestore, type RestorePlan } from './restore-plan.js';
 import { type RestoreSource, sourceIn } from './restore-source.js';
 
-export interface RestoreOptions extends Selection {
+export interface RestoreOptions extends Selection, ExpiryOptions {
   /** At most one backup, and any data directories of stopped nodes of its cluster. */
   readonly sources: readonly BackupPlace[];
   /** The data directory to create for the first node. It must be empty, or not exist. */
@@ -83,7 +84,9 @@ export async function restoreCluster(options: RestoreOptions, components: Backup
   const { sources, dir, archive, sourceArchive = archive, skipsDamaged = false, keep = 'oldest' } = options;
   const { signal = new AbortController().signal, onProgress = () => {}, onWarning = () => {} } = options;
   const existed = await requireNew(dir, components.files);
-  const source = await sourceIn(sources, components, { ...options, archive: sourceArchive });
+  const found = await sourceIn(sources, components, { ...options, archive: sourceArchive });
+  const source = withRetention(found, options);
+  (await checkExpiry(found.others, options, { nowMs: components.clock.wallMs(), signal })).forEach(onWarning);
   archiveWarnings(source, archive?.bucket.url).forEach(onWarning);
   // Downloads cost money. With a single source, damage can only end the restore anyway.
   const isOnePass = sources.every(({ isLocal }) => !isLocal) && !skipsDamaged;

@@ -1,14 +1,17 @@
 import { parseQuantity, timeUnits } from '@commitlog/runtime';
 import { type Command, InvalidArgumentError } from 'commander';
+import { duration, limit, withClearUnit } from '../kinds.js';
 import { timeOf } from '../time.js';
 
 export interface PointOptions {
   /** Returns the time of `--at`, in ms since 1970. */
   readonly at?: (nowMs: number) => number;
   readonly allRecords?: boolean;
+  readonly retention?: number;
+  readonly allowExpiry?: boolean;
 }
 
-/** Adds the flags that choose a restore point, and its records. */
+/** Adds the flags that choose a restore point, its records, and how long these stay. */
 export function withPointOptions(command: Command): Command {
   return command
     .option(
@@ -16,7 +19,13 @@ export function withPointOptions(command: Command): Command {
       'use the last restore point up to this time, such as 2027-01-04T14:00Z, or 2h for two hours ago; see backup --list',
       pointTime,
     )
-    .option('--all-records', 'also restore the records that a trim or retention had removed before that point');
+    .option('--all-records', 'also restore the records that a trim or retention had removed before that point')
+    .option(
+      '--retention <age>',
+      'raise the maximum age of each restored log to at least this, such as 90d or unlimited',
+      withClearUnit(timeUnits, limit(duration)),
+    )
+    .option('--allow-expiry', 'restore an old point although retention then removes some of its records');
 }
 
 function pointTime(text: string): NonNullable<PointOptions['at']> {

@@ -53,9 +53,16 @@ async function restore(name: string, options: LogRestoreOptions, invocation: Inv
       progress.end();
       world.err.write(`commitlog: warning: ${warning}\n`);
     };
-    const { as, cursors, force, allRecords } = options;
+    const { as, cursors, force, allRecords, retention: retentionMs, allowExpiry: allowsExpiry } = options;
     const wanted = { name, as, cursors, force, allRecords, atMs: options.at?.(world.clock.wallMs()) };
-    const restoring = restoreLog(place, client, { ...wanted, signal, onProgress, onWarning });
+    const restoring = restoreLog(place, client, {
+      ...wanted,
+      retentionMs,
+      allowsExpiry,
+      signal,
+      onProgress,
+      onWarning,
+    });
     const outcome = 'the restore is not finished. To continue it, run the same command again';
     const restored = await awaitChange(restoring, signal, outcome).finally(() => progress.end());
     const { name: log, ...rest } = restored;

@@ -19,7 +19,7 @@ import { confirmName } from '../confirmation.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
 import { CommandError } from '../errors.js';
 import type { Invocation } from '../invocation.js';
-import { bytes, duration, durationOrZero, integer, nonEmpty, withClearUnit } from '../kinds.js';
+import { bytes, duration, durationOrZero, integer, limit, nonEmpty, withClearUnit } from '../kinds.js';
 import { withChange, withClient, withRequests } from '../log-client.js';
 import { deletedSources, findPartitioned, folded, largestFirst, listLogs, withSummedSizes } from '../log-lists.js';
 import { awaitChange } from '../pause.js';
@@ -422,11 +422,6 @@ function archiveAge(text: string): number | 'off' {
   const age = parseArchiveAge(text);
   if (age !== undefined) return age;
   throw new InvalidArgumentError(`Expected ${archiveAgeSyntax}.`);
-}
-
-/** A quantity, or `unlimited`. */
-function limit(parse: (text: string) => number): (text: string) => number {
-  return (text) => (text === 'unlimited' ? Number.POSITIVE_INFINITY : parse(text));
 }
 
 /** @param before has the limits and ages that stay if no option changes them */

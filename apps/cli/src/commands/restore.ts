@@ -105,7 +105,8 @@ async function restore(directories: readonly string[], options: RestoreOptions, 
     world.err.write(`commitlog: warning: ${warning}\n`);
   };
   const { log: logs, allRecords, rehearsal: isRehearsal, skipDamaged: skipsDamaged } = options;
-  const selection = { logs, allRecords, atMs: options.at?.(world.clock.wallMs()) };
+  const { retention: retentionMs, allowExpiry: allowsExpiry } = options;
+  const selection = { logs, allRecords, retentionMs, allowsExpiry, atMs: options.at?.(world.clock.wallMs()) };
   const settings = { sources, dir, nodeId, clusterName, isRehearsal, skipsDamaged, keep, ...selection, ...archives };
   try {
     const result = await restoreCluster({ ...settings, signal, onProgress, onWarning }, world).finally(() =>

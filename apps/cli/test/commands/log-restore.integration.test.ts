@@ -336,9 +336,20 @@ it('keeps the setting of the archive, and warns of records that retention will r
   const clock = Object.create(nodeClock, { wallMs: { value: () => Date.now() + 7_200_000 } });
   const place = new DirectoryPlace(join(dir, 'backup'), { ...world, clock });
   await restoreLog(place, client, { name: 'events', onWarning: (warning) => warnings.push(warning) });
-  expect(warnings).toEqual([expect.stringContaining('older than the retention')]);
+  expect(warnings).toEqual([expect.stringContaining('retention will remove 1 record of "events"')]);
   expect(await recordsOf(client, 'events')).toEqual(before);
   expect((await client.logs.describe('events')).archive).toEqual({ afterMs: 1000 });
+});
+
+it('does not continue a restore that has begun with another retention', async () => {
+  const { client, dir, run } = await started();
+  await client.logs.create('orders', { retention: { maxAge: '1d' } });
+  await fillLarge(client, 'orders');
+  await run('backup backup');
+  await erase(client, 'orders');
+  await restorePart(client, 'orders', join(dir, 'backup'));
+  expect((await run('log restore orders --from backup --retention 30d')).err).toContain('is not finished');
+  expect(await run('log restore orders --from backup')).toMatchObject({ status: 0 });
 });
 
 it('checks all permissions before it writes', async () => {

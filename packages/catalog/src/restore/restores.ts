@@ -329,7 +329,7 @@ function otherRestore(log: CatalogLog | PartitionedLog): CatalogError {
   const remedy =
     pointMs === undefined
       ? 'run that command again'
-      : `continue it with --at ${new Date(pointMs).toISOString()} and the same backup`;
+      : `continue it with --at ${new Date(pointMs).toISOString()} and the same backup and flags`;
   const message = `a restore of other records into "${log.name}" is not finished: ${remedy}, or erase its records with ${purgeCommand(log)}`;
   return new CatalogError('exists', message);
 }
