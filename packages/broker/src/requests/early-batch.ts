@@ -1,7 +1,7 @@
 import { ApiError } from '@commitlog/api';
 import { baseSequenceOf, producerIdOf } from '@commitlog/record';
 import type { ServedLog } from '@commitlog/replicated-log';
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, hasErrorCode } from '@commitlog/runtime';
 import type { Obstacle } from '../append/wait.js';
 import type { Logs } from '../routing/routes.js';
 
@@ -72,6 +72,16 @@ export class EarlyBatch {
     };
     const error = new ApiError('OVERLOADED', 'the batch waits for earlier ones of its producer', { cause });
     return { reason: 'sequence', error, replica, when, endsMs: this.#waitsUntilMs };
+  }
+
+  /**
+   * The error for the producer. A batch in the way has come after a gap, also if the log does not
+   * know its producer yet. Java retries after a gap, but fails its transaction if it is unknown.
+   */
+  refusalFor(cause: unknown): unknown {
+    if (!this.#isInTheWay || !hasErrorCode(cause, 'UNKNOWN_PRODUCER')) return cause;
+    const message = 'an earlier batch of this producer has come later; nothing was appended: send this one again';
+    return new ApiError('SEQUENCE_GAP', message, { cause });
   }
 
   end(): void {

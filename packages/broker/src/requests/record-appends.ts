@@ -147,7 +147,8 @@ export class BatchAppend extends RecordAppend<Appended> {
   /** Lets later batches of its producer know of it until its answer. */
   until(answer: Promise<Appended>): Promise<Appended> {
     const early = this.#early;
-    return early === undefined ? answer : answer.finally(() => early.end());
+    if (early === undefined) return answer;
+    return answer.finally(() => early.end()).catch((cause: unknown) => Promise.reject(early.refusalFor(cause)));
   }
 }
 

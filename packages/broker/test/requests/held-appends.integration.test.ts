@@ -145,7 +145,7 @@ describe.each(['leader', 'follower'] as const)('on the %s', (role) => {
       send(session, `${baseSequence}`, { registersProducer: true }, { producerId: 2 ** 51, baseSequence });
     const early = numbered(1);
     await nodes.system.pass(500);
-    expect(await nodes.system.result(Promise.all([early, numbered(0)]))).toEqual(['UNKNOWN_PRODUCER', 'ok']);
+    expect(await nodes.system.result(Promise.all([early, numbered(0)]))).toEqual(['SEQUENCE_GAP', 'ok']);
     expect(await nodes.system.result(numbered(1))).toBe('ok');
     expect(await nodes.valuesOf(log)).toEqual(['first', '0', '1']);
   });
