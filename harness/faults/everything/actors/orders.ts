@@ -56,8 +56,9 @@ function startProducer(world: World, client: Commitlog<Numbered>): void {
 }
 
 /**
- * From the first record that it gets of a key, the reader must get all others. An error tells it of
- * a gap, and it then begins again.
+ * From the first record that it gets of a key, the reader must get all others that were not yet
+ * acknowledged when it began. It may get some older ones, from a follower that is behind. An error
+ * tells it of a gap, and it then begins again.
  *
  * @returns a function that waits until it has caught up
  */
@@ -65,10 +66,13 @@ function startReaderFromEnd({ model, readers }: World, client: Commitlog<Numbere
   const log = model.orders;
   let checker = new Checker(log.ledger);
   const firsts = new Map<string, number>();
-  const missing = (): Numbered[] =>
-    checker.missing().filter(({ key, number }) => number > (firsts.get(key) ?? Number.POSITIVE_INFINITY));
+  let older = new Set<string>();
+  const isOwed = (record: Numbered): boolean =>
+    record.number > (firsts.get(record.key) ?? Number.POSITIVE_INFINITY) && !older.has(idOf(record));
+  const missing = (): Numbered[] => checker.missing().filter(isOwed);
   readers.repeat(500, async (signal) => {
     const beganMs = performance.now();
+    older = new Set(log.ledger.records('acknowledged').map(idOf));
     try {
       for await (const { value } of client.log(log.name).read({ from: 'end', follow: true, signal })) {
         if (!firsts.has(value.key)) firsts.set(value.key, value.number);
