@@ -14,7 +14,9 @@ export async function backups(world: World): Promise<Part> {
   const client = await world.connect();
   const backUp = async (): Promise<boolean> => {
     const promises = logs.map((log) => log.beginBackup());
-    const hasSucceeded = await operator.command(['backup', place, '--keep-within', '1min']);
+    // A restore that must be repeated after a fault can take longer, and needs its last copy.
+    const isRestoring = logs.some(({ absence }) => absence.wasSince(performance.now()));
+    const hasSucceeded = await operator.command(['backup', place, ...(isRestoring ? [] : ['--keep-within', '1min'])]);
     if (hasSucceeded) for (const keep of promises) keep();
     return hasSucceeded;
   };
