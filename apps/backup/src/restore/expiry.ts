@@ -4,9 +4,9 @@
  */
 
 import type { ListedLog } from '@commitlog/agent';
+import { LogError } from '@commitlog/log';
 import { appendTimeOf, isStub, recordCountOf } from '@commitlog/record';
 import { BackupError } from '../errors.js';
-import { isDamage } from '../log-copy.js';
 import { count } from '../words.js';
 import type { Selection } from './backup-source.js';
 import type { FoundCluster } from './found-cluster.js';
@@ -68,19 +68,20 @@ async function countBetween(
   const [copy] = found.copies;
   if (copy === undefined || toMs <= fromMs) return 0;
   const isCompacted = log.settings.compaction !== undefined;
-  let records = 0;
-  try {
-    const intact = await intactRecords(copy, [], { keep: 'oldest', isCompacted, trustsCopies: true, signal });
+  const countIn = async (trustsCopies: boolean): Promise<number> => {
+    const intact = await intactRecords(copy, [], { keep: 'oldest', isCompacted, trustsCopies, signal });
+    let records = 0;
     for await (const batch of intact.records.batches) {
       signal.throwIfAborted();
       if (appendTimeOf(batch) >= toMs) break;
       if (appendTimeOf(batch) >= fromMs && !(isCompacted && isStub(batch))) records += recordCountOf(batch);
     }
-  } catch (error) {
-    // The restore meets the same damage, and says what is lost.
-    if (!isDamage(error)) throw error;
-  }
-  return records;
+    return records;
+  };
+  // After a full check, the count passes over damage. The restore itself says what is lost.
+  return await countIn(true).catch((error: unknown) =>
+    error instanceof LogError ? countIn(false) : Promise.reject(error),
+  );
 }
 
 /** Raises the maximum ages of the logs. @throws BackupError `usage` */
