@@ -17,7 +17,12 @@ it.each([
     latest: new Map(),
     revision: 1,
   };
-  const topics = { awaitedBy: () => [], topicOf: () => undefined, partitionKeyOf: () => undefined };
+  const topics = {
+    awaitedBy: () => [],
+    topicOf: () => undefined,
+    topicNameOf: () => undefined,
+    partitionKeyOf: () => undefined,
+  };
   const group = new Group({ name: 'billing', record, createRevision: 1 }, parts, 0, 10_000, topics);
   const selection = { logs: new Set(['in']), version: 1 };
   const subscription = { subject: 'app', patterns: ['in'], matchesDeadLetters: false, isFromStart: true };

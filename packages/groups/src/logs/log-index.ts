@@ -97,6 +97,11 @@ export class LogIndex {
     return log && { id: log.place?.of ?? log.id, partitions: log.partitions ?? 1 };
   }
 
+  topicNameOf(id: string): string | undefined {
+    const log = this.#logs.get(id);
+    return log?.partitioned ?? log?.name;
+  }
+
   partitionKeyOf(id: string): string | undefined {
     const log = this.#logs.get(id);
     return log && partitionKey(log.place?.of ?? id, log.place?.index ?? 0);

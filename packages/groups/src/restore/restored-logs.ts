@@ -2,12 +2,13 @@ import type { CatalogLog } from '@commitlog/catalog';
 import { keys, ownCopy, partitionedNameOf } from '@commitlog/catalog';
 import type { SystemStore } from '@commitlog/cluster';
 import { pagesOf } from '@commitlog/cluster';
-import { KvError } from '@commitlog/kv';
+import { type KeyValue, KvError } from '@commitlog/kv';
 import {
   decodeGroup,
   decodeRoster,
   encodeCursor,
   firstCursor,
+  type GroupKey,
   groupKeys,
   parseGroupKey,
 } from '../state/group-records.js';
@@ -33,19 +34,26 @@ export async function rewindRestored(logs: readonly CatalogLog[], components: Sc
 
 /**
  * A group of Kafka's clients may read the topic without a restored cursor, for example because it
- * is newer than the backup. It begins at the start, or its members would keep their positions.
+ * is newer than the backup. It begins at the start, or its members would keep their positions, and
+ * new ones would skip to the end.
  */
 async function addMissingCursors(logs: readonly CatalogLog[], components: ScanComponents): Promise<void> {
   const { store } = components;
   for await (const { entries } of pagesOf({ prefix: groupKeys.prefix }, components)) {
     for (const entry of entries) {
       const { kind, group } = parseGroupKey(entry.key);
-      if (kind !== 'roster') continue;
-      const topics = new Set(decodeRoster(entry).members.flatMap(({ profile }) => topicsOf(profile)));
+      const topics = new Set(topicsIn(entry, kind));
+      if (topics.size === 0) continue;
       const read = logs.filter((log) => topics.has(partitionedNameOf(log) ?? log.name));
       for (let at = 0; at < read.length; at += pageKeys) await addCursors(group, read.slice(at, at + pageKeys), store);
     }
   }
+}
+
+/** The topics that members read now, or in which the group has had cursors. */
+function topicsIn(entry: KeyValue, kind: GroupKey['kind']): readonly string[] {
+  if (kind === 'roster') return decodeRoster(entry).members.flatMap(({ profile }) => topicsOf(profile));
+  return kind === 'group' ? (decodeGroup(entry).topics ?? []) : [];
 }
 
 async function addCursors(group: string, logs: readonly CatalogLog[], store: SystemStore): Promise<void> {

@@ -13,6 +13,8 @@ export interface AwaitedLog {
 
 /** What a group asks about logs. */
 export interface GroupLogs extends Topics {
+  /** The name by which Kafka's clients know the log with this id. */
+  topicNameOf(log: string): string | undefined;
   /**
    * The ancestors that a partition still waits for. Deleted ones are left out.
    *

@@ -37,6 +37,8 @@ export interface StoredGroup {
   readonly kafkaUsedMs?: number | undefined;
   /** Above the epochs of all cursors that were deleted while their logs existed. */
   readonly firstEpoch?: number | undefined;
+  /** In which Kafka's clients have committed, oldest first: see `committed-topics.ts`. */
+  readonly topics?: readonly string[] | undefined;
 }
 
 /** What members of a group ask for. */
@@ -257,6 +259,7 @@ const groupRecord = z.looseObject({
   isRestored: z.boolean().optional(),
   kafkaUsedMs: z.number().optional(),
   firstEpoch: z.number().optional(),
+  topics: z.array(z.string()).optional(),
 });
 const crashesRecord = z.looseObject({
   losses: z.number(),

@@ -1,4 +1,5 @@
 import { AncestorWaits, type GroupLogs } from './ancestor-waits.js';
+import { withoutTopic, withTopic } from './committed-topics.js';
 import { orphaned } from './crashes.js';
 import { Cursors, type GroupChanges, type StoredCursors } from './cursors.js';
 import { Grants, grantsMax, type WantedStart } from './grants.js';
@@ -60,6 +61,7 @@ export class Group {
   readonly createRevision: number;
   readonly #pendingLogs: () => readonly string[];
   readonly #memberTimeoutMs: number;
+  readonly #logs: GroupLogs;
   readonly #cursors: Cursors;
   readonly #members: Map<string, Member> = new Map();
   readonly #plan: Plan;
@@ -82,6 +84,7 @@ export class Group {
   ) {
     this.#pendingLogs = pendingLogs;
     this.#memberTimeoutMs = memberTimeoutMs;
+    this.#logs = logs;
     this.name = name;
     this.createdMs = record.createdMs;
     this.record = record;
@@ -308,6 +311,10 @@ export class Group {
   commit({ log, offset: cursor, metadata: text }: Commit): void {
     const stored = this.cursors.get(log);
     const metadata = text === '' ? undefined : text;
+    const topic = this.#logs.topicNameOf(log);
+    if (topic !== undefined) {
+      this.record = cursor < 0 ? withoutTopic(this.record, topic) : withTopic(this.record, topic, stored === undefined);
+    }
     this.#grants.forget(log);
     if (stored === undefined) {
       if (cursor >= 0) this.#cursors.change(log, { ...firstCursor(this.record), cursor, metadata });

@@ -160,6 +160,31 @@ it.each([
   await expect(system.result(beforeNaming())).rejects.toThrow('another call has ended the restore');
 });
 
+it.each([
+  ['the start to a stopped group that had an offset in it', [150], 5],
+  ['no cursor to a group that had deleted its offset', [150, -1], undefined],
+])('gives %s, when a purged topic is restored', async (_, offsets, expected) => {
+  const { groups, system, ids, commit } = await opened(['orders']);
+  const { catalog } = system;
+  for (const offset of offsets) await commit(offset);
+  await system.result(catalog.delete('orders'));
+  await system.result(catalog.purge({ id: ids[0]!, name: 'orders' }));
+  const log = {
+    settings: { replicas: 3, retention: {} } as const,
+    firstOffset: 5,
+    endOffset: 9,
+    lastAppendTimeMs: 0,
+    isClosed: false,
+  };
+  const { id, logs } = await system.result(catalog.restores.begin({ name: 'orders', source: 'one', logs: [log] }));
+  const beforeNaming = () => rewindRestored(logs, system);
+  await system.result(
+    catalog.restores.finish({ id, name: 'orders' }, { requireComplete: async () => {}, beforeNaming }),
+  );
+  groups.coordinator = groups.newCoordinator('b');
+  expect((await system.result(groups.coordinator.kafka.committed('billing'))).get(id)?.offset).toBe(expected);
+});
+
 it('makes members join again at the new end after a recovery of their log', async () => {
   const { groups, system, ids } = await opened(['orders/0', 'other']);
   const { kafka } = groups.coordinator;

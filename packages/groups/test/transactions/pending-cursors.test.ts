@@ -46,8 +46,8 @@ it('stores the decision and the cursors in one write if they fit', async () => {
   expect(test.writes[0]).toEqual(['groups/billing/latest', 'transactions/app']);
 });
 
-it.each([0, 1, 2, 3])('moves all cursors or none if part %i of a split write is lost', async (lost) => {
-  // The first cursors of a group are stored one by one.
+it.each([0, 1, 2, 3, 4])('moves all cursors or none if part %i of a split write is lost', async (lost) => {
+  // The group's record comes first, then the decision, and then its first cursors one by one.
   const test = await TestTransactions.open({ writeOperationsMax: 1 });
   const producer = await test.begin();
   await test.addOffsets(producer, 5);
@@ -60,7 +60,7 @@ it.each([0, 1, 2, 3])('moves all cursors or none if part %i of a split write is 
   };
   expect(await test.end(producer, 'commit')).toBe('not-coordinator');
   test.elect();
-  expect(await test.offsets(false)).toEqual(lost === 0 ? [undefined, undefined] : [5, 5]);
+  expect(await test.offsets(false)).toEqual(lost <= 1 ? [undefined, undefined] : [5, 5]);
 });
 
 it('does not move a cursor again when a successor repeats the markers', async () => {

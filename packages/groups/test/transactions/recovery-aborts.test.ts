@@ -92,7 +92,7 @@ describe('a cursor beyond the end of a recovered log', () => {
     const producer = await test.init();
     await test.addOffsets(producer, 4);
     test.beforeWrite = (keys) => {
-      if (keys[0]!.startsWith(groupKeys.prefix)) throw new KvError('unknown', 'lost');
+      if (keys[0]!.startsWith(groupKeys.cursors('billing'))) throw new KvError('unknown', 'lost');
     };
     await test.end(producer, 'commit');
     await expect(test.result(rewind(test))).rejects.toThrow('has changed its cursor');
