@@ -1,6 +1,9 @@
 import { partitionName } from '@commitlog/api';
 import type { Commitlog, CommitlogError, LogDescription } from '@commitlog/client';
+import { replayGroupOf } from '@commitlog/record';
+import { mapAtOnce } from '@commitlog/runtime';
 import type { BackedUpGroup, BackedUpLog } from '../backup-contents.js';
+import { groupsAtOnce } from '../groups-at-once.js';
 import type { Outcome } from './backup-run.js';
 
 /* The consumer groups of a restore point, whose cursors must fit the records that it has. */
@@ -22,52 +25,60 @@ const perLogFields = [
 
 /** @param only the names of the wanted groups. Default: all */
 export async function groupsOf({ groups }: Commitlog, only?: ReadonlySet<string>): Promise<readonly BackedUpGroup[]> {
-  const found: BackedUpGroup[] = [];
-  for await (const { name, createTimeMs } of groups.list()) {
-    if (only?.has(name) === false) continue;
-    const described = await groups.describeForBackup(name).catch((error: CommitlogError) => {
-      // It was deleted a moment ago.
-      if (error.code === 'GROUP_NOT_FOUND') return { logs: [] };
-      throw error;
-    });
-    const cursors = Object.fromEntries(described.logs.map(({ logId, cursor }) => [logId, cursor]));
-    const epochs = described.logs.flatMap(({ logId, resetEpoch }) =>
-      resetEpoch === undefined ? [] : [[logId, resetEpoch]],
-    );
-    const outputs = described.logs.flatMap(({ logId, outputLog }) =>
-      outputLog === undefined ? [] : [[logId, outputLog]],
-    );
-    const replays = described.logs.flatMap(({ logId, takesReplays }) => (takesReplays ? [[logId, true]] : []));
-    const ends = described.logs.flatMap(({ replayEnds = {} }) => Object.entries(replayEnds));
-    const repeats = described.logs.flatMap(({ logId, isRepeating }) => (isRepeating ? [[logId, true]] : []));
-    const superseded = described.logs.flatMap(({ supersededLetters = {} }) => Object.entries(supersededLetters));
-    const restored = described.logs.flatMap(({ logId, restoredResults, restoredShares }) => {
-      const shares = restoredShares?.map(({ partition, count, nextOffset }) => [
-        count === undefined ? partition : `${partition}/${count}`,
-        nextOffset,
-      ]);
-      return restoredResults === undefined ? [] : [[logId, shares ? Object.fromEntries(shares) : restoredResults]];
-    });
-    const metadata = described.logs.flatMap((log) => (log.metadata === undefined ? [] : [[log.logId, log.metadata]]));
-    const progress = described.logs.flatMap((log) => (log.progress === undefined ? [] : [[log.logId, log.progress]]));
-    found.push({
-      name,
-      createTimeMs,
-      ...('subscriptions' in described && { subscriptions: described.subscriptions }),
-      cursors,
-      resetEpochs: Object.fromEntries(epochs),
-      outputs: Object.fromEntries(outputs),
-      ...(replays.length > 0 && { takesReplays: Object.fromEntries(replays) }),
-      ...(ends.length > 0 && { replayEnds: Object.fromEntries(ends) }),
-      ...(repeats.length > 0 && { repeats: Object.fromEntries(repeats) }),
-      ...(superseded.length > 0 && { supersededLetters: Object.fromEntries(superseded) }),
-      ...(restored.length > 0 && { restoredResults: Object.fromEntries(restored) }),
-      ...(metadata.length > 0 && { metadata: Object.fromEntries(metadata) }),
-      ...(progress.length > 0 && { progress: Object.fromEntries(progress) }),
-      ...('expires' in described && { expires: described.expires }),
-    });
-  }
-  return found;
+  const listed = (await Array.fromAsync(groups.list())).filter(({ name }) => only?.has(name) ?? true);
+  const read = (isReplay: boolean): Promise<BackedUpGroup[]> => {
+    const some = listed.filter(({ name }) => name.endsWith(replayGroupOf('')) === isReplay);
+    return mapAtOnce(some, groupsAtOnce, (each) => groupOf(each, groups));
+  };
+  // The cursor of a replay must not be older than what its group says about that replay.
+  return [...(await read(false)), ...(await read(true))].sort((one, other) => (one.name < other.name ? -1 : 1));
+}
+
+async function groupOf(
+  { name, createTimeMs }: Pick<BackedUpGroup, 'name' | 'createTimeMs'>,
+  groups: Commitlog['groups'],
+): Promise<BackedUpGroup> {
+  const described = await groups.describeForBackup(name).catch((error: CommitlogError) => {
+    // It was deleted a moment ago.
+    if (error.code === 'GROUP_NOT_FOUND') return { logs: [] };
+    throw error;
+  });
+  const cursors = Object.fromEntries(described.logs.map(({ logId, cursor }) => [logId, cursor]));
+  const epochs = described.logs.flatMap(({ logId, resetEpoch }) =>
+    resetEpoch === undefined ? [] : [[logId, resetEpoch]],
+  );
+  const outputs = described.logs.flatMap(({ logId, outputLog }) =>
+    outputLog === undefined ? [] : [[logId, outputLog]],
+  );
+  const replays = described.logs.flatMap(({ logId, takesReplays }) => (takesReplays ? [[logId, true]] : []));
+  const ends = described.logs.flatMap(({ replayEnds = {} }) => Object.entries(replayEnds));
+  const repeats = described.logs.flatMap(({ logId, isRepeating }) => (isRepeating ? [[logId, true]] : []));
+  const superseded = described.logs.flatMap(({ supersededLetters = {} }) => Object.entries(supersededLetters));
+  const restored = described.logs.flatMap(({ logId, restoredResults, restoredShares }) => {
+    const shares = restoredShares?.map(({ partition, count, nextOffset }) => [
+      count === undefined ? partition : `${partition}/${count}`,
+      nextOffset,
+    ]);
+    return restoredResults === undefined ? [] : [[logId, shares ? Object.fromEntries(shares) : restoredResults]];
+  });
+  const metadata = described.logs.flatMap((log) => (log.metadata === undefined ? [] : [[log.logId, log.metadata]]));
+  const progress = described.logs.flatMap((log) => (log.progress === undefined ? [] : [[log.logId, log.progress]]));
+  return {
+    name,
+    createTimeMs,
+    ...('subscriptions' in described && { subscriptions: described.subscriptions }),
+    cursors,
+    resetEpochs: Object.fromEntries(epochs),
+    outputs: Object.fromEntries(outputs),
+    ...(replays.length > 0 && { takesReplays: Object.fromEntries(replays) }),
+    ...(ends.length > 0 && { replayEnds: Object.fromEntries(ends) }),
+    ...(repeats.length > 0 && { repeats: Object.fromEntries(repeats) }),
+    ...(superseded.length > 0 && { supersededLetters: Object.fromEntries(superseded) }),
+    ...(restored.length > 0 && { restoredResults: Object.fromEntries(restored) }),
+    ...(metadata.length > 0 && { metadata: Object.fromEntries(metadata) }),
+    ...(progress.length > 0 && { progress: Object.fromEntries(progress) }),
+    ...('expires' in described && { expires: described.expires }),
+  };
 }
 
 /** One warning for each of the logs in which a group now has a cursor that the run has not read. */
