@@ -5,6 +5,7 @@ import { nextOffsetOf } from '@commitlog/record';
 import { mapAtOnce } from '@commitlog/runtime';
 import type { BackupPlace } from '../backup-place.js';
 import { BackupError } from '../errors.js';
+import { groupsAtOnce } from '../groups-at-once.js';
 import type { FoundBackup, Selection } from '../restore/backup-source.js';
 import { checkExpiry, type ExpiryOptions, withRetention } from '../restore/expiry.js';
 import { timeText } from '../words.js';
@@ -18,7 +19,10 @@ export interface LogRestoreOptions extends Pick<Selection, 'allRecords'>, Expiry
   readonly name: string;
   /** The name that it gets. Default: the same. */
   readonly as?: string | undefined;
-  /** Whether the groups get their cursors, progress and dead letters in the log. Default: true. */
+  /**
+   * Whether the groups get their cursors, progress and dead letters in the log. Default: true,
+   * unless it becomes the copy of a log that exists.
+   */
   readonly cursors?: boolean | undefined;
   /** Takes the name even if the deletion of its former log waits for a quorum. Default: false. */
   readonly force?: boolean | undefined;
@@ -81,7 +85,7 @@ export async function restoreLog(
   { logs }: Pick<Commitlog, 'logs'>,
   options: LogRestoreOptions,
 ): Promise<RestoredLog> {
-  const { name, as: target = name, cursors = true, force = false, signal = new AbortController().signal } = options;
+  const { name, as: target = name, force = false, signal = new AbortController().signal } = options;
   const { retentionMs, onProgress = () => {}, onWarning = () => {} } = options;
   const calls = logs.restoreCalls as RestoreCalls | undefined;
   if (calls === undefined) throw new TypeError('client: expected one of a current @commitlog/client');
@@ -91,18 +95,22 @@ export async function restoreLog(
   }
   const { source, note } = await sourceOf(place, logs, options);
   const found = chosenLog(withRetention(source, options), name, target);
+  // The groups of the original would lag in a copy, and would lose their Kafka members.
+  const cursors = options.cursors ?? (target === name || !(await exists(name, logs)));
   // Without the cursors of replays, the letters that were replayed long ago would be pending again.
-  const wanted = cursors ? found : withoutDeadLetters(found, 'with --no-cursors');
+  const wanted = cursors ? found : withoutDeadLetters(found, 'without their cursors');
   const groups = cursors ? source.groups : [];
+  const hasGroups = found.parts.some(({ log }) => source.groups.some((group) => group.cursors.has(log.id)));
+  const copyNote = `"${name}" still exists, so its groups get no cursors in "${target}". If they are to read that log, add --cursors`;
+  const notes = [note ?? [], !cursors && options.cursors === undefined && hasGroups ? copyNote : []].flat();
   const partitions = wanted.partitioned?.count;
   const names = partNames(wanted, target);
   const dryRun = { name: target, source: 'unknown', isDryRun: true, force, ...describedLogs(wanted) };
   await calls.begin(dryRun, signal, partitions);
   // The dead-letter logs have no names yet.
   const unknown = logsOf(wanted).map((_, at) => ({ log: names[at] ?? names[0]!, logId: '' }));
-  for (const request of cursorRequests(groups, wanted, unknown)) {
-    await calls.addCursors({ ...request, isDryRun: true }, signal);
-  }
+  const checks = cursorRequests(groups, wanted, unknown);
+  await mapAtOnce(checks, groupsAtOnce, (each) => calls.addCursors({ ...each, isDryRun: true }, signal));
   const ids = new Set(logsOf(wanted).map(({ log }) => log.id));
   const asBackedUp = source.others.filter(({ log }) => ids.has(log.id));
   const expiry = await checkExpiry(asBackedUp, options, { nowMs: place.clock.wallMs(), signal });
@@ -112,12 +120,12 @@ export async function restoreLog(
   const request = { name: target, isDryRun: false, ...point, ...describedLogs(wanted, parts) };
   const { id, logIds, deadLetters } = await calls.begin(request, signal, partitions);
   const chosen = deadLetters.length > 0 ? wanted : withoutDeadLetters(wanted, 'until all nodes are upgraded');
-  for (const warning of [note ?? [], chosen.warnings, warnings, expiry].flat()) onWarning(warning);
+  for (const warning of [notes, chosen.warnings, warnings, expiry].flat()) onWarning(warning);
   const targets = [...names.map((log, at) => ({ log, logId: logIds[at]! })), ...deadLetters];
   const filled = targets.map((each, at) => ({ ...each, ...parts[at]! }));
   await fillAll(filled, { signal, onProgress }, calls);
   const requests = cursorRequests(groups, chosen, targets);
-  for (const each of requests) await calls.addCursors(each, signal);
+  await mapAtOnce(requests, groupsAtOnce, (each) => calls.addCursors(each, signal));
   await calls.finish({ name: target, id, force }, signal, partitions);
   const restored = filled.slice(0, names.length).map(({ log, firstOffset, endOffset }) => {
     return { name: log, firstOffset, endOffset };
@@ -171,6 +179,17 @@ async function unfinishedPointOf(name: string, logs: Logs): Promise<number | und
     }
   }
   return undefined;
+}
+
+async function exists(name: string, logs: Logs): Promise<boolean> {
+  for (const partitioned of [false, true]) {
+    // A log with exactly this name comes first.
+    for await (const log of logs.list({ prefix: name, partitioned })) {
+      if (log.name === name) return true;
+      break;
+    }
+  }
+  return false;
 }
 
 function requireTarget(name: string): void {

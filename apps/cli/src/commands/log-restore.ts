@@ -14,7 +14,7 @@ import { forceHelp } from './logs.js';
 interface LogRestoreOptions extends ConnectionOptions, PlaceOptions, PointOptions {
   readonly from: string;
   readonly as?: string;
-  readonly cursors: boolean;
+  readonly cursors?: boolean;
   readonly force?: boolean;
 }
 
@@ -25,7 +25,11 @@ export function logRestoreCommand(parent: Command, invocation: Invocation): void
     .argument('<name>', 'name of a log or a partitioned log in the backup', nonEmpty)
     .requiredOption('--from <backup>', 'directory or s3://BUCKET/PREFIX of the backup, which is only read', nonEmpty)
     .option('--as <name>', 'give the log another name', nonEmpty)
-    .option('--no-cursors', 'do not restore the cursors and dead letters of its consumer groups')
+    .option(
+      '--cursors',
+      'restore the cursors and dead letters of its groups (default, except in the copy of an existing log)',
+    )
+    .option('--no-cursors', 'do not restore them')
     .option('--force', forceHelp);
   withConnection(withPlaceOptions(withPointOptions(command)))
     .addHelpText(
@@ -37,7 +41,7 @@ To give up, use \`log purge NAME --id ID\`. Without --id, that also erases a del
 
 Examples:
   commitlog log restore orders --from s3://acme/cluster
-  commitlog log restore orders --from /backup/cluster --at 2h --as orders-before --no-cursors`,
+  commitlog log restore orders --from /backup/cluster --at 2h --as orders-before`,
     )
     .action((name: string, options: LogRestoreOptions) => restore(name, options, invocation));
 }

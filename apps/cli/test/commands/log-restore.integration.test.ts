@@ -352,6 +352,39 @@ it('does not continue a restore that has begun with another retention', async ()
   expect(await run('log restore orders --from backup')).toMatchObject({ status: 0 });
 });
 
+it.each([{}, { partitions: 2 }])('gives groups no cursors in the copy of a log that exists (%j)', async (settings) => {
+  const { client, run } = await started();
+  await client.logs.create('orders', settings);
+  await client.log('orders').append('tea', { key: 'ada' });
+  await client.groups.reset('billing', { logs: ['orders'], to: 'start' });
+  await run('backup backup');
+  const logsOfGroup = async () =>
+    new Set((await client.groups.describe('billing')).logs.map(({ log }) => log.split('/')[0]));
+
+  expect(await run('log restore orders --from backup --as check')).toMatchObject({
+    status: 0,
+    err: expect.stringMatching(/"orders" still exists.*--cursors/),
+  });
+  expect(await logsOfGroup()).toEqual(new Set(['orders']));
+  await erase(client, 'orders');
+  expect(await run('log restore orders --from backup --as renamed')).toMatchObject({ status: 0, err: '' });
+  expect(await logsOfGroup()).toEqual(new Set(['renamed']));
+});
+
+it('lets many groups share the rounds of a backup and a restore', async () => {
+  const { client, agent, run } = await started();
+  await client.logs.create('orders');
+  await client.log('orders').append('tea');
+  const names = Array.from({ length: 200 }, (_, at) => `reader-${at}`);
+  await Promise.all(names.map((name) => client.groups.reset(name, { logs: ['orders'], to: 'end' })));
+  using transactions = vi.spyOn(agent.node.system.store, 'transact');
+  await run('backup backup');
+  await erase(client, 'orders');
+  expect(await run('log restore orders --from backup')).toMatchObject({ status: 0 });
+  expect(transactions.mock.calls.length).toBeLessThan(names.length);
+  expect((await client.groups.describe(names.at(-1)!)).logs).toMatchObject([{ log: 'orders', cursor: 1 }]);
+});
+
 it('checks all permissions before it writes', async () => {
   const grants = [
     '*, consume',
@@ -370,9 +403,9 @@ it('checks all permissions before it writes', async () => {
   const restore = (line: string) => runAsTeam('log', 'restore', '--from', 'backup', ...line.split(' '));
   expect((await restore('orders --as a1')).err).toContain('may not produce on log "a1"');
   expect((await restore('orders --as c1')).err).toContain('may not admin on log "c1"');
-  expect((await restore('shared --as b1')).err).toContain('may not admin on group "theirs"');
+  expect((await restore('shared --as b1 --cursors')).err).toContain('may not admin on group "theirs"');
   for await (const log of root.logs.list({ deleted: true })) expect.unreachable(log.name);
-  expect((await restore('orders --as b1')).out).toContain('mine');
+  expect((await restore('orders --as b1 --cursors')).out).toContain('mine');
   expect(await restore('shared --as b2 --no-cursors')).toMatchObject({ status: 0 });
 });
 
@@ -386,7 +419,7 @@ it('needs no permissions of their own for the dead letters of a log', async () =
   await expect.poll(letters, patiently).toEqual([1]);
   await worker.close();
   await runAsTeam('backup', 'backup');
-  expect(await runAsTeam('log', 'restore', 'orders', '--from', 'backup', '--as', 'copy')).toMatchObject({
+  expect(await runAsTeam('log', 'restore', 'orders', '--from', 'backup', '--as', 'copy', '--cursors')).toMatchObject({
     status: 0,
     err: '',
   });
@@ -432,7 +465,7 @@ it('says what to do with default, forks, dead letters and wrong names', async ()
     expect([status > 0, err]).toEqual([true, expect.stringContaining(problem)]);
   }
   const first = await run('log restore orders --from backup --as first --no-cursors');
-  expect(first.err).toContain('dead letters are not restored with --no-cursors');
+  expect(first.err).toContain('dead letters are not restored without their cursors');
   for (const line of [
     'default --from backup --as second',
     'orders --from single --as third',
