@@ -175,6 +175,16 @@ it('backup warns of a fork whose source the client may not read', async () => {
   });
 });
 
+it('backup fails if the client may not read the deleted source of a fork', async () => {
+  const { root, create, fork, runAsTeam } = await nodeWith('default, consume', 'team/*, consume');
+  await create('secret');
+  await fork('team/part', 'secret');
+  await root.logs.delete('secret');
+  expect(await runAsTeam('backup', 'backup')).toMatchObject({ status: 1, err: expect.stringContaining('--partial') });
+  await root.logs.purge('secret');
+  expect(await runAsTeam('backup', 'backup')).toMatchObject({ status: 0 });
+});
+
 it('backup does not warn of a trimmed fork, or of one that it cannot read', async () => {
   const { root, create, fork, runAsTeam } = await nodeWith('trimmed, consume', 'unread, produce');
   await create('secret');

@@ -118,7 +118,8 @@ export class LogAdministration {
   /** Whether `list` omits any log, because the caller has no permission for it. */
   hasHidden(): Promise<boolean> {
     return withCatalog(async () => {
-      for await (const log of listedLogs({ limit: pageLogs.default }, this.#catalog)) {
+      // A deleted log still has the first records of its forks.
+      for await (const log of listedLogs({ limit: pageLogs.default, hasForksOnly: true }, this.#catalog)) {
         this.#caller.signal.throwIfAborted();
         if (!this.#permissions.may('any', log)) return true;
       }
