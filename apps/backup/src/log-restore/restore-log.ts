@@ -6,7 +6,7 @@ import { mapAtOnce } from '@commitlog/runtime';
 import type { BackupPlace } from '../backup-place.js';
 import { BackupError } from '../errors.js';
 import { groupsAtOnce } from '../groups-at-once.js';
-import type { FoundBackup, Selection } from '../restore/backup-source.js';
+import type { FoundBackup } from '../restore/backup-source.js';
 import { checkExpiry, type ExpiryOptions, withRetention } from '../restore/expiry.js';
 import { timeText } from '../words.js';
 import { chosenLog, logsOf, pointWith, withoutDeadLetters } from './chosen-log.js';
@@ -14,7 +14,7 @@ import { cursorRequests } from './cursor-requests.js';
 import { contentOf, type PartContent } from './log-content.js';
 import { describedLogs, partNames } from './restore-messages.js';
 
-export interface LogRestoreOptions extends Pick<Selection, 'allRecords'>, ExpiryOptions {
+export interface LogRestoreOptions extends ExpiryOptions {
   /** The name of a log or a partitioned log in the backup. */
   readonly name: string;
   /** The name that it gets. Default: the same. */

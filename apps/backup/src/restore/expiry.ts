@@ -15,7 +15,7 @@ import { intactRecords } from './intact-records.js';
 type FoundLog = FoundCluster['others'][number];
 
 /** What a restore does about records that would expire at once. */
-export interface ExpiryOptions extends Pick<Selection, 'atMs'> {
+export interface ExpiryOptions extends Pick<Selection, 'atMs' | 'allRecords'> {
   /** Raises each lower maximum age of a log to this one. `Infinity` removes them all. */
   readonly retentionMs?: number | undefined;
   /** Whether to restore an old point although records then expire. Default: false. */
@@ -26,7 +26,8 @@ export interface ExpiryOptions extends Pick<Selection, 'atMs'> {
 const recentMs = 2 * 24 * 3_600_000;
 
 /**
- * Counts the records that had not expired at their restore point, but would now.
+ * Counts the records that had not expired at their restore point, but would now. `allRecords` asks
+ * for the expired ones too, so they then count.
  *
  * @param logs with the settings in the backup
  * @returns a warning, if there are any
@@ -34,7 +35,7 @@ const recentMs = 2 * 24 * 3_600_000;
  */
 export async function checkExpiry(
   logs: readonly FoundLog[],
-  { atMs, retentionMs = 0, allowsExpiry }: ExpiryOptions,
+  { atMs, allRecords, retentionMs = 0, allowsExpiry }: ExpiryOptions,
   { nowMs, signal }: { readonly nowMs: number; readonly signal: AbortSignal },
 ): Promise<readonly string[]> {
   const names = new Set<string>();
@@ -44,7 +45,8 @@ export async function checkExpiry(
     const { maxAgeMs } = each.log.settings.retention;
     const { pointTimeMs } = each.found;
     if (maxAgeMs === undefined || pointTimeMs === undefined) continue;
-    const expiring = await countBetween(each, pointTimeMs - maxAgeMs, nowMs - Math.max(retentionMs, maxAgeMs), signal);
+    const fromMs = allRecords ? 0 : pointTimeMs - maxAgeMs;
+    const expiring = await countBetween(each, fromMs, nowMs - Math.max(retentionMs, maxAgeMs), signal);
     if (expiring === 0) continue;
     records += expiring;
     names.add(each.log.partitionOf?.name ?? each.log.name);

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { nodeClock } from '@commitlog/runtime/node';
 import { expect, it } from 'vitest';
 import { scratch, typed } from '../command-line.js';
@@ -43,6 +44,26 @@ it.each([
   expect(await after(10, `${restoreAs('accepted')} --allow-expiry`)).toMatchObject(warning);
   expect(await after(10, `${restoreAs('short')} --retention 5d`)).toMatchObject(refusal);
   expect(await after(10, `${restoreAs('unclear')} --retention 6m`)).toMatchObject({ status: 2 });
+});
+
+it.each([
+  ['log restore', (name: string) => `log restore brief --from backup --as ${name}`],
+  ['restore', (name: string) => `restore backup ${name} --node-id n1`],
+])('%s --all-records counts the records that had expired at the point', async (_, restoreAs) => {
+  const { client, after } = await backedUp();
+  await client.logs.create('brief');
+  await client.log('brief').append('tea');
+  await after(0, 'backup backup');
+  await client.logs.trim('brief', { before: 1 });
+  await client.logs.change('brief', { retention: { maxAge: '1s' } });
+  await setTimeout(1100);
+  await after(0, 'backup backup');
+
+  expect(await after(0, restoreAs('empty'))).toMatchObject(quiet);
+  expect(await after(0, `${restoreAs('all')} --all-records`)).toMatchObject({
+    err: expect.stringContaining('will remove 1 record of "brief"'),
+  });
+  expect(await after(0, `${restoreAs('kept')} --all-records --retention 1d`)).toMatchObject(quiet);
 });
 
 it('--retention raises maximum ages, and shortens none', async () => {
