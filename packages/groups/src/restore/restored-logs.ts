@@ -16,8 +16,14 @@ import { topicsOf } from '../state/kafka-plan.js';
 import type { ScanComponents } from '../transactions/direct-aborts.js';
 import { rewindLogs } from './cursor-rewind.js';
 
-/** Number of cursors that are written together. */
-const pageKeys = 400;
+/** Number of cursors that are written together. With the longest names, they fit into 1 MiB. */
+const pageKeys = 250;
+
+interface WantedCursor {
+  readonly key: string;
+  readonly group: string;
+  readonly log: CatalogLog;
+}
 
 /**
  * Call this before `log restore` gives its hidden logs their name. Kafka's clients know a topic by
@@ -39,15 +45,23 @@ export async function rewindRestored(logs: readonly CatalogLog[], components: Sc
  */
 async function addMissingCursors(logs: readonly CatalogLog[], components: ScanComponents): Promise<void> {
   const { store } = components;
+  // Groups share their writes, because each write interrupts the coordinator of all groups.
+  const page = new Map<string, WantedCursor>();
   for await (const { entries } of pagesOf({ prefix: groupKeys.prefix }, components)) {
     for (const entry of entries) {
       const { kind, group } = parseGroupKey(entry.key);
       const topics = new Set(topicsIn(entry, kind));
       if (topics.size === 0) continue;
-      const read = logs.filter((log) => topics.has(partitionedNameOf(log) ?? log.name));
-      for (let at = 0; at < read.length; at += pageKeys) await addCursors(group, read.slice(at, at + pageKeys), store);
+      for (const log of logs.filter((each) => topics.has(partitionedNameOf(each) ?? each.name))) {
+        const key = groupKeys.cursor(group, log.id);
+        page.set(key, { key, group, log });
+        if (page.size < pageKeys) continue;
+        await addCursors([...page.values()], store);
+        page.clear();
+      }
     }
   }
+  await addCursors([...page.values()], store);
 }
 
 /** The topics that members read now, or in which the group has had cursors. */
@@ -56,23 +70,27 @@ function topicsIn(entry: KeyValue, kind: GroupKey['kind']): readonly string[] {
   return kind === 'group' ? (decodeGroup(entry).topics ?? []) : [];
 }
 
-async function addCursors(group: string, logs: readonly CatalogLog[], store: SystemStore): Promise<void> {
-  const record = await store.get(groupKeys.group(group));
-  if (record === undefined) return;
-  const found = await Promise.all(logs.map(({ id }) => store.get(groupKeys.cursor(group, id), ownCopy)));
-  const puts = logs
-    .filter((_, at) => found[at] === undefined)
-    .map(({ id, restoredStart }) => {
-      const value = encodeCursor({ ...firstCursor(decodeGroup(record)), cursor: restoredStart!.firstOffset });
-      return { kind: 'put', key: groupKeys.cursor(group, id), value } as const;
+async function addCursors(wanted: readonly WantedCursor[], store: SystemStore): Promise<void> {
+  const found = await Promise.all(wanted.map(({ key }) => store.get(key, ownCopy)));
+  const missing = wanted.filter((_, at) => found[at] === undefined);
+  const byGroup = [...Map.groupBy(missing, ({ group }) => group)];
+  const records = await Promise.all(byGroup.map(([group]) => store.get(groupKeys.group(group))));
+  const puts = byGroup.flatMap(([, cursors], at) => {
+    const record = records[at];
+    if (record === undefined) return [];
+    const first = firstCursor(decodeGroup(record));
+    return cursors.map(({ key, log }) => {
+      return { kind: 'put', key, value: encodeCursor({ ...first, cursor: log.restoredStart!.firstOffset }) } as const;
     });
+  });
   if (puts.length === 0) return;
+  const unchanged = records.flatMap((record) => (record ? { key: record.key, modRevision: record.modRevision } : []));
   const { succeeded } = await store.transact({
-    if: [{ key: record.key, modRevision: record.modRevision }, ...puts.map(({ key }) => ({ key, modRevision: 0 }))],
+    if: [...unchanged, ...puts.map(({ key }) => ({ key, modRevision: 0 }))],
     // The coordinator reads the groups again when its key has changed.
     do: [...puts, { kind: 'put', key: groupKeys.coordinator, value: Buffer.alloc(0) }],
   });
-  if (!succeeded) throw new KvError('unavailable', `the group "${group}" has changed during the restore: try again`);
+  if (!succeeded) throw new KvError('unavailable', 'a consumer group has changed during the restore: try again');
 }
 
 /**

@@ -1,3 +1,4 @@
+import { revisionOf } from '@commitlog/cluster';
 import { expect, it, vi } from 'vitest';
 import { GroupCoordinator } from '../../src/coordinator.js';
 import { rewindLogs } from '../../src/restore/cursor-rewind.js';
@@ -160,6 +161,24 @@ it.each([
   await expect(system.result(beforeNaming())).rejects.toThrow('another call has ended the restore');
 });
 
+/** Restores `orders` as a plain log with the offsets 5 to 8. @returns its id */
+async function restoreOrders(groups: TestGroups): Promise<string> {
+  const { system } = groups;
+  const { restores } = system.catalog;
+  const log = {
+    settings: { replicas: 3, retention: {} } as const,
+    firstOffset: 5,
+    endOffset: 9,
+    lastAppendTimeMs: 0,
+    isClosed: false,
+  };
+  const { id, logs } = await system.result(restores.begin({ name: 'orders', source: 'one', logs: [log] }));
+  const beforeNaming = () => rewindRestored(logs, system);
+  await system.result(restores.finish({ id, name: 'orders' }, { requireComplete: async () => {}, beforeNaming }));
+  groups.coordinator = groups.newCoordinator('b');
+  return id;
+}
+
 it.each([
   ['the start to a stopped group that had an offset in it', [150], 5],
   ['no cursor to a group that had deleted its offset', [150, -1], undefined],
@@ -169,20 +188,23 @@ it.each([
   for (const offset of offsets) await commit(offset);
   await system.result(catalog.delete('orders'));
   await system.result(catalog.purge({ id: ids[0]!, name: 'orders' }));
-  const log = {
-    settings: { replicas: 3, retention: {} } as const,
-    firstOffset: 5,
-    endOffset: 9,
-    lastAppendTimeMs: 0,
-    isClosed: false,
-  };
-  const { id, logs } = await system.result(catalog.restores.begin({ name: 'orders', source: 'one', logs: [log] }));
-  const beforeNaming = () => rewindRestored(logs, system);
-  await system.result(
-    catalog.restores.finish({ id, name: 'orders' }, { requireComplete: async () => {}, beforeNaming }),
-  );
-  groups.coordinator = groups.newCoordinator('b');
+  const id = await restoreOrders(groups);
   expect((await system.result(groups.coordinator.kafka.committed('billing'))).get(id)?.offset).toBe(expected);
+});
+
+it('gives many stopped groups their cursors in a few writes', async () => {
+  const { groups, system, ids } = await opened(['orders']);
+  const names = Array.from({ length: 300 }, (_, at) => `reader-${at}`);
+  const commits = [{ log: ids[0]!, offset: 150, metadata: '' }];
+  await system.result(Promise.all(names.map((name) => groups.coordinator.kafka.commit(name, tool, commits))));
+  await system.result(system.catalog.delete('orders'));
+  await system.result(system.catalog.purge({ id: ids[0]!, name: 'orders' }));
+  const before = await system.result(revisionOf(system.store));
+  const id = await restoreOrders(groups);
+  // Each of these writes interrupts the coordinator of all groups.
+  expect((await system.result(revisionOf(system.store))) - before).toBeLessThan(20);
+  const committed = await system.result(Promise.all(names.map((name) => groups.coordinator.kafka.committed(name))));
+  expect(committed.map((each) => each.get(id)?.offset)).toEqual(names.map(() => 5));
 });
 
 it('makes members join again at the new end after a recovery of their log', async () => {
