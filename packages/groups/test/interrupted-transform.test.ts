@@ -19,6 +19,7 @@ it.each([
   };
   const topics = {
     awaitedBy: () => [],
+    named: () => [],
     topicOf: () => undefined,
     topicNameOf: () => undefined,
     partitionKeyOf: () => undefined,

@@ -52,7 +52,7 @@ export interface RoundsComponents {
   readonly store: SystemStore;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly index: Pick<LogIndex, 'get' | 'topicOf' | 'topicNameOf' | 'awaitedBy' | 'partitionKeyOf'>;
+  readonly index: Pick<LogIndex, 'get' | 'named' | 'topicOf' | 'topicNameOf' | 'awaitedBy' | 'partitionKeyOf'>;
   readonly table: TransactionTable;
   /** Maximum number of operations in one write. Default: 1,000. */
   readonly writeOperationsMax?: number;

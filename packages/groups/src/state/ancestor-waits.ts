@@ -15,6 +15,8 @@ export interface AwaitedLog {
 export interface GroupLogs extends Topics {
   /** The name by which Kafka's clients know the log with this id. */
   topicNameOf(log: string): string | undefined;
+  /** The log with a name, or the partitions of the partitioned log with it. */
+  named(name: string): readonly { readonly id: string }[];
   /**
    * The ancestors that a partition still waits for. Deleted ones are left out.
    *

@@ -313,7 +313,9 @@ export class Group {
     const metadata = text === '' ? undefined : text;
     const topic = this.#logs.topicNameOf(log);
     if (topic !== undefined) {
-      this.record = cursor < 0 ? withoutTopic(this.record, topic) : withTopic(this.record, topic, stored === undefined);
+      const hasOtherCursor = ({ id }: { readonly id: string }): boolean => id !== log && this.cursors.has(id);
+      if (cursor >= 0) this.record = withTopic(this.record, topic, stored === undefined);
+      else if (!this.#logs.named(topic).some(hasOtherCursor)) this.record = withoutTopic(this.record, topic);
     }
     this.#grants.forget(log);
     if (stored === undefined) {

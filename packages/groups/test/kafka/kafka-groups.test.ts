@@ -192,6 +192,19 @@ it.each([
   expect((await system.result(groups.coordinator.kafka.committed('billing'))).get(id)?.offset).toBe(expected);
 });
 
+it('remembers a topic after the offset of only one partition is deleted', async () => {
+  const { groups, system, commit } = await opened([]);
+  const { catalog } = system;
+  const { partitioned, logs } = await system.result(catalog.partitioned.open('orders', { count: 2 }));
+  const ids = logs.map(({ id }) => id);
+  await commit(150, '', ids);
+  await commit(-1, '', ids.slice(1));
+  await system.result(catalog.partitioned.delete(partitioned!.id));
+  await system.result(catalog.partitioned.purge(partitioned!.id));
+  const id = await restoreOrders(groups);
+  expect((await system.result(groups.coordinator.kafka.committed('billing'))).get(id)?.offset).toBe(5);
+});
+
 it('gives many stopped groups their cursors in a few writes', async () => {
   const { groups, system, ids } = await opened(['orders']);
   const names = Array.from({ length: 300 }, (_, at) => `reader-${at}`);
