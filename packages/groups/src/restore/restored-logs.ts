@@ -1,8 +1,9 @@
 import type { CatalogLog } from '@commitlog/catalog';
 import { keys, ownCopy, partitionedNameOf } from '@commitlog/catalog';
 import type { SystemStore } from '@commitlog/cluster';
-import { pagesOf } from '@commitlog/cluster';
+import { pagesOf, revisionOf } from '@commitlog/cluster';
 import { type KeyValue, KvError } from '@commitlog/kv';
+import { KeyCount } from '../rounds/key-count.js';
 import {
   decodeGroup,
   decodeRoster,
@@ -13,6 +14,7 @@ import {
   parseGroupKey,
 } from '../state/group-records.js';
 import { topicsOf } from '../state/kafka-plan.js';
+import { keysMax, noRoom, valueBytes } from '../state/key-limits.js';
 import type { ScanComponents } from '../transactions/direct-aborts.js';
 import { rewindLogs } from './cursor-rewind.js';
 
@@ -30,7 +32,7 @@ interface WantedCursor {
  * that name, so for them it is the former log, which ends earlier than it did.
  *
  * @param logs one log or the partitions of one, and then their dead-letter logs
- * @throws KvError
+ * @throws KvError; ApiError `RESOURCE_EXHAUSTED` at the limit of groups and cursors
  */
 export async function rewindRestored(logs: readonly CatalogLog[], components: ScanComponents): Promise<void> {
   const guarded = { ...components, store: whileHidden(logs, components.store) };
@@ -45,6 +47,7 @@ export async function rewindRestored(logs: readonly CatalogLog[], components: Sc
  */
 async function addMissingCursors(logs: readonly CatalogLog[], components: ScanComponents): Promise<void> {
   const { store } = components;
+  const count = new KeyCount({ prefix: groupKeys.prefix, valueBytes, everyMs: Number.POSITIVE_INFINITY }, components);
   // Groups share their writes, because each write interrupts the coordinator of all groups.
   const page = new Map<string, WantedCursor>();
   for await (const { entries } of pagesOf({ prefix: groupKeys.prefix }, components)) {
@@ -56,12 +59,12 @@ async function addMissingCursors(logs: readonly CatalogLog[], components: ScanCo
         const key = groupKeys.cursor(group, log.id);
         page.set(key, { key, group, log });
         if (page.size < pageKeys) continue;
-        await addCursors([...page.values()], store);
+        await addCursors([...page.values()], store, count);
         page.clear();
       }
     }
   }
-  await addCursors([...page.values()], store);
+  await addCursors([...page.values()], store, count);
 }
 
 /** The topics that members read now, or in which the group has had cursors. */
@@ -70,7 +73,9 @@ function topicsIn(entry: KeyValue, kind: GroupKey['kind']): readonly string[] {
   return kind === 'group' ? (decodeGroup(entry).topics ?? []) : [];
 }
 
-async function addCursors(wanted: readonly WantedCursor[], store: SystemStore): Promise<void> {
+async function addCursors(wanted: readonly WantedCursor[], store: SystemStore, count: KeyCount): Promise<void> {
+  // This node's copy must have the last page.
+  await revisionOf(store);
   const found = await Promise.all(wanted.map(({ key }) => store.get(key, ownCopy)));
   const missing = wanted.filter((_, at) => found[at] === undefined);
   const byGroup = [...Map.groupBy(missing, ({ group }) => group)];
@@ -84,6 +89,8 @@ async function addCursors(wanted: readonly WantedCursor[], store: SystemStore): 
     });
   });
   if (puts.length === 0) return;
+  const growth = { group: missing[0]!.group, need: 'existingGroup', sizes: puts.map(() => 1) } as const;
+  if (!(await count.hasRoom(growth.sizes, keysMax[growth.need]))) throw noRoom(growth);
   const unchanged = records.flatMap((record) => (record ? { key: record.key, modRevision: record.modRevision } : []));
   const { succeeded } = await store.transact({
     if: [...unchanged, ...puts.map(({ key }) => ({ key, modRevision: 0 }))],

@@ -205,6 +205,19 @@ it('remembers a topic after the offset of only one partition is deleted', async 
   expect((await system.result(groups.coordinator.kafka.committed('billing'))).get(id)?.offset).toBe(5);
 });
 
+it('does not finish a restore whose missing cursors have no room', async () => {
+  const { groups, system, ids, commit } = await opened(['orders']);
+  await commit(150);
+  await system.result(system.catalog.delete('orders'));
+  await system.result(system.catalog.purge({ id: ids[0]!, name: 'orders' }));
+  const full = vi.spyOn(KeyCount.prototype, 'hasRoom').mockResolvedValue(false);
+  await expect(restoreOrders(groups).finally(() => full.mockRestore())).rejects.toMatchObject({
+    code: 'RESOURCE_EXHAUSTED',
+  });
+  const id = await restoreOrders(groups);
+  expect((await system.result(groups.coordinator.kafka.committed('billing'))).get(id)?.offset).toBe(5);
+});
+
 it('gives many stopped groups their cursors in a few writes', async () => {
   const { groups, system, ids } = await opened(['orders']);
   const names = Array.from({ length: 300 }, (_, at) => `reader-${at}`);
