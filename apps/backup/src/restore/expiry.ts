@@ -40,7 +40,7 @@ export async function checkExpiry(
 ): Promise<readonly string[]> {
   const names = new Set<string>();
   let records = 0;
-  let isOld = atMs !== undefined;
+  let isOld = atMs !== undefined || allRecords === true;
   for (const each of logs) {
     const { maxAgeMs } = each.log.settings.retention;
     const { pointTimeMs } = each.found;

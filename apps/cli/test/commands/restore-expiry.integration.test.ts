@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout } from 'node:timers/promises';
 import { nodeClock } from '@commitlog/runtime/node';
 import { expect, it } from 'vitest';
 import { scratch, typed } from '../command-line.js';
@@ -52,16 +51,17 @@ it.each([
 ])('%s --all-records counts the records that had expired at the point', async (_, restoreAs) => {
   const { client, after } = await backedUp();
   await client.logs.create('brief');
-  await client.log('brief').append('tea');
+  const { timeMs } = await client.log('brief').append('tea');
   await after(0, 'backup backup');
   await client.logs.trim('brief', { before: 1 });
   await client.logs.change('brief', { retention: { maxAge: '1s' } });
-  await setTimeout(1100);
+  await expect.poll(() => Date.now() - timeMs).toBeGreaterThan(1000);
   await after(0, 'backup backup');
 
   expect(await after(0, restoreAs('empty'))).toMatchObject(quiet);
   expect(await after(0, `${restoreAs('all')} --all-records`)).toMatchObject({
-    err: expect.stringContaining('will remove 1 record of "brief"'),
+    status: 2,
+    err: expect.stringContaining('would remove 1 record of "brief"'),
   });
   expect(await after(0, `${restoreAs('kept')} --all-records --retention 1d`)).toMatchObject(quiet);
 });
