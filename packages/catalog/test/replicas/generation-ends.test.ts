@@ -51,3 +51,28 @@ test('the end of a generation outlasts a deletion, and is lowered when records a
   };
   await system.result(body());
 });
+
+test('the end of a generation includes a batch that was accepted before the fence was applied', async () => {
+  const system = await TestSystem.open('late batch');
+  const { catalog, store, clock } = system;
+  let entries = 0;
+  // The batch follows the fence, so it is applied only with the next entry.
+  const changeMetadata = async () => {
+    entries += 1;
+    if (entries === 2) replica.endOffset += 1;
+  };
+  const replica = { endOffset: 9, changeMetadata };
+  const leaderOf = () => replica as unknown as ServedLog;
+  const ends = new GenerationEnds({ store, clock, logger, leaderOf, isLeader: () => true });
+  const first = async () => (await catalog.find('orders/0', { isCurrent: true }))!.log;
+  const body = async () => {
+    const { id } = (await catalog.partitioned.open('orders', { count: 1 })).partitioned!;
+    await catalog.activate((await first()).id);
+    await catalog.partitioned.grow(id, { count: 2 });
+    ends.note(await first());
+    await sleep(1000, clock);
+    ends.stop();
+    return (await first()).partition!.generationEnds;
+  };
+  expect(await system.result(body())).toEqual([10]);
+});
