@@ -62,7 +62,7 @@ export function keptEntry(headIndex: number, offset: number): Buffer {
   return kept.finish()!;
 }
 
-/** Makes the calls of `CompactedBackup`. */
+/** Makes the calls with which `CompactedBackup` writes a copy again in its directory. */
 export async function compact(writer: CopyWriter, generation: number): Promise<void> {
   const old = writer.isNew ? undefined : await writer.summary(writer.start, { readsAll: false });
   if (old?.head?.generation === generation) return await writer.sync();

@@ -19,6 +19,14 @@ export interface BackedUpLog
   /** The directory of its records, below `logs`; absent if nothing was appended. */
   readonly directory?: string;
   /**
+   * Of a compacted log: the directory of the first of its copies that have followed each other, one
+   * after each compaction or trim. Absent if stored by an earlier release, which has replaced the
+   * copy in its directory.
+   */
+  readonly series?: string | undefined;
+  /** The compaction from which its copy was begun. A repair needs it if the head is lost. */
+  readonly generation?: number | undefined;
+  /**
    * Set if the cluster could not read some archived records. `end` is the offset after the last of
    * them, and `directories` have the readable ones before it.
    */
@@ -31,7 +39,7 @@ export interface BackedUpLog
   readonly isOutdated?: boolean;
   /** Whether the records have left the backup since. Only in earlier restore points. */
   readonly isErased?: boolean;
-  /** Directories, relative to the backup, that this compacted log no longer updates. */
+  /** Only from earlier releases: the copies that this compacted log no longer updates. */
   readonly earlierCopies?: readonly string[];
   /** Where the log began. Its copy may begin earlier. Absent if stored by an earlier release. */
   readonly firstOffset?: number | undefined;
@@ -173,6 +181,27 @@ export function timeOfKeptName(name: string): number {
 /** Whether a run may have chosen this name. The user may have other files next to the copies. */
 export function isCopyDirectory(name: string): boolean {
   return /^(default|[0-9a-f]{32})(\.\d+)?$/.test(name);
+}
+
+/** The copies of a log are in the directories `id`, `id.2`, `id.3` and so on. */
+export function partsOfName(directory: string): { readonly id: string; readonly number: number } {
+  const [, id = directory, number = 1] = /^(.+)\.(\d+)$/.exec(directory) ?? [];
+  return { id, number: Number(number) };
+}
+
+/** The same in two entries of a log, unless the later one may have other records. */
+export function seriesOf({ series, directory }: BackedUpLog): string | undefined {
+  return series ?? directory;
+}
+
+/** Whether a later run may have replaced the copy of an entry with one that lacks its values. */
+export function mayBeReplaced({ compaction, series, directory }: BackedUpLog): boolean {
+  return compaction !== undefined && directory !== undefined && series === undefined;
+}
+
+/** A renamed log keeps its id. A restored one keeps its name and its creation time. */
+export function identitiesOf({ id, name, createTimeMs }: BackedUpLog): readonly string[] {
+  return [id, `${createTimeMs} ${name}`];
 }
 
 /** The directories with the records of an entry, in the order of their offsets. */

@@ -1,7 +1,6 @@
 import { shellWord } from '@commitlog/runtime/internal';
 import { type BackedUpLog, type BackupContents, directoriesOf } from './backup-contents.js';
-import { type BackupChange, type BackupPlace, copyNamed, type OpenBackup } from './backup-place.js';
-import { unusedCopies } from './earlier-copies.js';
+import { type BackupChange, type BackupPlace, copyNamed, type OpenBackup, unusedCopies } from './backup-place.js';
 import { BackupError } from './errors.js';
 import { damageOf, keptPoints } from './points.js';
 
@@ -35,24 +34,32 @@ export async function deleteCopies(place: BackupPlace, named: readonly string[])
   }
   return await edit(place, async (contents, change) => {
     const copies = await removeFrom(await unusedCopies(contents.logs, place), change);
-    const withoutDeleted = ({ earlierCopies = [], ...log }: BackedUpLog): BackedUpLog => {
-      const left = earlierCopies.filter((copy) => !copies.has(copy));
-      return left.length === 0 ? log : { ...log, earlierCopies: left };
-    };
-    await change.publish({ ...contents, logs: contents.logs.map(withoutDeleted) });
+    await change.publish(contents);
     return [...copies];
   });
 }
 
-/** A later run may use the name of a deleted copy for other records. */
-async function markErased(copies: ReadonlySet<string>, { place, change }: OpenBackup): Promise<void> {
-  const isErased = (log: BackedUpLog): boolean => directoriesOf(log).some((each) => copies.has(copyNamed(each)));
+/**
+ * Takes the logs of some copies out of the earlier points. Call it before they are removed, because
+ * a later run may use their names for other records.
+ */
+export async function markErased(copies: ReadonlySet<string>, { place, change }: OpenBackup): Promise<void> {
+  if (copies.size === 0) return;
+  const losesCopy = (log: BackedUpLog): boolean => directoriesOf(log).some((each) => copies.has(copyNamed(each)));
   for (const point of await keptPoints(place)) {
     const contents = await point.read().catch(damageOf);
-    if (contents instanceof BackupError || !contents.logs.some(isErased)) continue;
-    const logs = contents.logs.map((log) => (isErased(log) ? { ...log, isErased: true } : log));
-    await change.keep(point.name, { ...contents, logs });
+    if (contents instanceof BackupError || !contents.logs.some(losesCopy)) continue;
+    await change.keep(point.name, { ...contents, logs: withErased(contents.logs, losesCopy) });
   }
+}
+
+/** A table that lacks some partitions would look whole, so those of a compacted log go together. */
+function withErased(logs: readonly BackedUpLog[], losesCopy: (log: BackedUpLog) => boolean): readonly BackedUpLog[] {
+  const tables = new Set(
+    logs.flatMap((log) => (log.compaction && log.partition && losesCopy(log) ? log.partition.id : [])),
+  );
+  const isErased = (log: BackedUpLog): boolean => losesCopy(log) || tables.has(log.partition?.id ?? '');
+  return logs.map((log) => (isErased(log) ? { ...log, isErased: true } : log));
 }
 
 async function edit<T>(

@@ -1,6 +1,6 @@
 import type { Verification } from '@commitlog/log';
 import type { Clock } from '@commitlog/runtime';
-import { type BackupContents, onlyDirectory } from './backup-contents.js';
+import { type BackedUpLog, type BackupContents, directoriesOf, onlyDirectory } from './backup-contents.js';
 import type { CopySummary, Entries } from './compacted-copy.js';
 import type { CopyWriter } from './copy-writer.js';
 import type { BackupError } from './errors.js';
@@ -22,6 +22,12 @@ export function copyNamed(directory: string): string {
 /** The directories of the copies in `logs`, also of logs that the cluster no longer has. */
 export async function directoriesIn(place: BackupPlace): Promise<readonly string[]> {
   return (await place.copies()).flatMap((copy) => /^logs\/(.+)/s.exec(copy)?.[1] ?? []);
+}
+
+/** The copies that no entry uses. */
+export async function unusedCopies(logs: readonly BackedUpLog[], place: BackupPlace): Promise<readonly string[]> {
+  const used = new Set(logs.flatMap(directoriesOf).map(copyNamed));
+  return (await place.copies()).filter((copy) => !used.has(copy));
 }
 
 /** With `damage`, the list is unreadable. The rest is then from its spare copy, or empty. */

@@ -18,8 +18,9 @@ import { type HistoryPart, keptBatchesIn } from './history-parts.js';
  * only control batches, and ends at offset 0. A copy of the log is a metadata batch, its *head*,
  * and then kept entries whose `run` is the index of the head.
  *
- * The copy at the start of the backup is complete. A new copy follows it, and replaces it with one
- * trim. Readers ignore the new copy until then.
+ * The copy at the start of a directory is complete. If it is damaged or empty, a run writes it
+ * again after its end, and replaces it with one trim. Readers ignore the new entries until
+ * then.
  */
 
 /** The state of a compacted log from which a copy was begun. */

@@ -1,8 +1,7 @@
 import { type Finding, LogError, type Verification } from '@commitlog/log';
 import { checkContents, withLogNames } from './backup-check.js';
 import { onlyLogListName } from './backup-contents.js';
-import { type BackupPlace, copyNamed, directoriesIn, onlyCopy } from './backup-place.js';
-import { unusedCopies } from './earlier-copies.js';
+import { type BackupPlace, copyNamed, directoriesIn, onlyCopy, unusedCopies } from './backup-place.js';
 import { BackupError } from './errors.js';
 import { PointCheck } from './point-check.js';
 import { damageOf, keptPoints } from './points.js';

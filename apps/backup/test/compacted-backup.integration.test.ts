@@ -2,10 +2,11 @@ import type { LogHandle } from '@commitlog/client';
 import { baseOffsetOf, type CompactionView } from '@commitlog/record';
 import { nodeClock, nodeFiles } from '@commitlog/runtime/node';
 import { expect, it } from 'vitest';
+import type { CopySummary } from '../src/compacted-copy.js';
 import { DirectoryChange } from '../src/directory/directory-change.js';
 import { DirectoryPlace } from '../src/directory/directory-place.js';
 import { copyInBackup } from '../src/log-copy.js';
-import { CompactedBackup } from '../src/run/compacted-backup.js';
+import { CompactedBackup, Superseded } from '../src/run/compacted-backup.js';
 import { scratch } from './scratch.js';
 
 /** What a read returns: offsets of records, and what changes before the next ones. */
@@ -36,14 +37,16 @@ async function newBackup() {
   const world = { files: nodeFiles, clock: nodeClock };
   const [place, change] = [new DirectoryPlace(dir, world), new DirectoryChange(dir, world)];
   const update = async (scripts: Script[], others: { untilOffset?: number; logId?: string } = {}): Promise<void> => {
-    const backup = await CompactedBackup.open('logs/a', { place, change });
     const { signal } = new AbortController();
     const options = { logId: 'a', repairs: false, endsAtStableEnd: true, signal, onBatch() {}, ...others };
-    try {
-      await backup.update(logWith(scripts), options);
-    } finally {
-      await backup.close();
-    }
+    const updateIn = async (copy: string, former?: CopySummary): Promise<void> => {
+      const backup = await CompactedBackup.open(copy, { place, change });
+      await backup.update(logWith(scripts), { ...options, former }).finally(() => backup.close());
+    };
+    await updateIn('logs/a').catch((error: unknown) => {
+      if (!(error instanceof Superseded)) throw error;
+      return updateIn('logs/a.2', error.summary);
+    });
     expect(scripts).toEqual([]);
   };
   const offsets = async (): Promise<number[]> => {

@@ -1,16 +1,13 @@
-import { join } from 'node:path';
 import { createTestCluster } from '@commitlog/agent';
-import { SimulatedBucket } from '@commitlog/bucket/simulated';
 import { type Commitlog, connect } from '@commitlog/client';
 import { appendTimeOf, isStub, records } from '@commitlog/record';
-import type { Files } from '@commitlog/runtime';
-import { nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
+import { nodeClock, nodeFiles } from '@commitlog/runtime/node';
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { type BackupPlace, BucketPlace, backUp, DirectoryPlace, listPoints, verifyBackup } from '../src/index.js';
+import { type BackupPlace, backUp, listPoints, verifyBackup } from '../src/index.js';
 import { planRestore } from '../src/restore/restore-plan.js';
 import { sourceIn } from '../src/restore/restore-source.js';
-import { scratch } from './scratch.js';
+import { killableBackup } from './killable-backup.js';
 
 const dayMs = 86_400_000;
 const names = ['a', 'b', 'table'] as const;
@@ -52,48 +49,6 @@ beforeAll(async () => {
   stop = () => client.close().then(() => cluster.stop());
 });
 afterAll(() => stop());
-
-/** A backup whose process can be killed: from some operation on, none takes effect. */
-async function killableBackup(kind: string) {
-  const dir = join((await scratch()).dir, 'backup');
-  const objects = new Map<string, Buffer>();
-  const time = { nowMs: Date.UTC(2027, 0, 1) };
-  const clock = Object.create(nodeClock, { wallMs: { value: () => time.nowMs } });
-  const open = (operationsMax = Number.POSITIVE_INFINITY): { place: BackupPlace; used: () => number } => {
-    let operations = 0;
-    const isKilled = (): boolean => {
-      operations += 1;
-      return operations > operationsMax;
-    };
-    const used = () => operations;
-    if (kind === 'directory')
-      return { place: new DirectoryPlace(dir, { files: killable(nodeFiles, isKilled), clock }), used };
-    const bucket = new SimulatedBucket({ objects }, { clock: nodeClock, random: nodeRandom });
-    bucket.faultOf = () => (isKilled() ? 'fail-before' : undefined);
-    return { place: new BucketPlace({ limits: { objectBytes: 600 } }, { bucket, clock, random: nodeRandom }), used };
-  };
-  return { time, open };
-}
-
-const changes = ['open', 'write', 'sync', 'resize', 'rename', 'remove', 'removeDirectory', 'makeDirectory'];
-
-function killable<T extends object = Files>(target: T, isKilled: () => boolean): T {
-  const get = (_: object, key: string | symbol) => {
-    const member = Reflect.get(target, key);
-    if (typeof member !== 'function') return member;
-    return (...args: unknown[]) => {
-      const isChange = changes.includes(String(key)) && !(key === 'open' && args[1] === 'read');
-      if (isChange && isKilled()) {
-        const error = Object.assign(new Error('killed'), { code: 'EIO' });
-        if (key === 'write') throw error;
-        return Promise.reject(error);
-      }
-      const result = Reflect.apply(member, target, args);
-      return key === 'open' ? result.then((file: object) => killable(file, isKilled)) : result;
-    };
-  };
-  return new Proxy({}, { get }) as T;
-}
 
 const lineOf = (offset: number, timeMs: number, key: Uint8Array | undefined | null, value: Uint8Array | null): string =>
   `${offset} ${timeMs} ${Buffer.from(key ?? [])} ${Buffer.from(value ?? [])}`;
@@ -145,8 +100,6 @@ it.each(['directory', 'bucket'])('each listed point of a %s restores what the cl
     const { time, open } = await killableBackup(kind);
     vi.spyOn(client, 'clusterTimeMs').mockImplementation(async () => time.nowMs);
     const states = new Map<number, State>();
-    /** The records that compaction or a trim has removed from `table`. */
-    const erased = new Set<string>();
     let [appended, operations] = [0, 60];
 
     const run = async (keepsDays: number | undefined, killedAt: number | undefined): Promise<void> => {
@@ -171,10 +124,9 @@ it.each(['directory', 'bucket'])('each listed point of a %s restores what the cl
       if (times.length < states.size) seen.forgotten += 1;
       for (const timeMs of times) {
         const [found, expected] = [await stateOfPoint(reader, timeMs), structuredClone(states.get(timeMs)!)];
-        const [table, foundTable] = [expected.logs.table, found.logs.table];
-        if (table && foundTable && !(isComplete && timeMs === time.nowMs)) {
-          const records = table.records.filter((line) => foundTable.records.includes(line) || !erased.has(line));
-          expected.logs.table = { records, end: records.length < table.records.length ? foundTable.end : table.end };
+        if (found.logs.table === undefined && timeMs < time.nowMs - 30 * dayMs) {
+          delete expected.logs.table;
+          delete expected.cursors.table;
         }
         expect(found, `the point of ${new Date(timeMs).toISOString()}`).toEqual(expected);
         seen.points += 1;
@@ -196,8 +148,6 @@ it.each(['directory', 'bucket'])('each listed point of a %s restores what the cl
       else if (step.kind === 'compact') await client.logs.compact('table');
       else if (step.kind === 'delete') await client.logs.delete(step.name);
       else for await (const _ of client.log(step.name).read({ cursor: 'readers' }));
-      const table = (await stateOfCluster()).logs.table?.records;
-      for (const line of before.logs.table?.records ?? []) if (table?.includes(line) === false) erased.add(line);
     }
     time.nowMs += 1000;
     await run(undefined, undefined);

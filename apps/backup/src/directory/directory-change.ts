@@ -1,6 +1,6 @@
 import { basename, dirname, join } from 'node:path';
 import { readLog } from '@commitlog/log';
-import { hasErrorCode, removeIfThere } from '@commitlog/runtime';
+import { removeIfThere } from '@commitlog/runtime';
 import { type BackupContents, onlyLogListName } from '../backup-contents.js';
 import { type BackupChange, onlyCopy } from '../backup-place.js';
 import type { BackupComponents } from '../components.js';
@@ -58,14 +58,13 @@ export class DirectoryChange implements BackupChange {
 
   async remove(copy: string): Promise<void> {
     const { files } = this.#with;
-    // A crash must not leave a part of a log in `logs`.
-    const path = dirname(copy) === 'logs' ? await this.setAside(copy) : join(this.#dir, copy);
+    if (dirname(copy) === 'logs') {
+      await this.#startDrafts();
+      return await this.#drafts.remove(basename(copy));
+    }
+    const path = join(this.#dir, copy);
     try {
-      await removeCopy(path, files).catch((error: unknown) => {
-        if (!hasErrorCode(error, 'ENOTDIR')) throw error;
-        // A damaged list is a single file.
-        return files.remove(path);
-      });
+      await removeCopy(path, files);
       await files.syncDirectory(dirname(path));
     } catch (error) {
       throw unwritable(error, path);

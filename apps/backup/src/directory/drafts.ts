@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { type Files, type Lock, NewFiles } from '@commitlog/runtime';
+import { type Files, hasErrorCode, type Lock, NewFiles } from '@commitlog/runtime';
 import { isCopyDirectory } from '../backup-contents.js';
 import { makeDirectory, unwritable } from '../files.js';
 
@@ -73,6 +73,18 @@ export class Drafts {
     };
   }
 
+  /** Removes a directory from `logs`. After a crash, `start` deletes what is left of it. */
+  async remove(directory: string): Promise<void> {
+    const dir = join(this.#dir, directory);
+    await this.#writing(async () => {
+      await this.#files.rename(join(this.#logs, directory), dir);
+      await this.#files.syncDirectory(this.#logs);
+      this.forget(directory);
+      await removeCopy(dir, this.#files);
+      await this.#files.syncDirectory(this.#dir);
+    });
+  }
+
   /** Call this when a directory has left `logs`. */
   forget(directory: string): void {
     this.#existing.delete(directory);
@@ -92,8 +104,12 @@ export class Drafts {
   }
 }
 
-/** Removes the directory of a log, with its files. */
-export async function removeCopy(dir: string, files: Files): Promise<void> {
-  for (const file of await files.list(dir)) await files.remove(join(dir, file));
-  await files.removeDirectory?.(dir);
+/** Removes the directory of a log with its files, or a single file such as a damaged list. */
+export async function removeCopy(path: string, files: Files): Promise<void> {
+  const names = await files.list(path).catch((error: unknown): undefined => {
+    if (!hasErrorCode(error, 'ENOTDIR')) throw error;
+  });
+  if (names === undefined) return await files.remove(path);
+  for (const name of names) await files.remove(join(path, name));
+  await files.removeDirectory?.(path);
 }

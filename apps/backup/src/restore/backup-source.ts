@@ -2,7 +2,7 @@ import type { GroupToRestore } from '@commitlog/agent';
 import { mapAtOnce } from '@commitlog/runtime';
 import { shellWord } from '@commitlog/runtime/internal';
 import { requireDistinct } from '../backup-check.js';
-import { type BackedUpLog, type BackupContents, listName } from '../backup-contents.js';
+import { type BackedUpLog, type BackupContents, listName, mayBeReplaced } from '../backup-contents.js';
 import { type BackupPlace, directoriesIn, type FoundContents, onlyCopy } from '../backup-place.js';
 import { BackupError } from '../errors.js';
 import { plainCopyOf } from '../log-copy.js';
@@ -104,8 +104,8 @@ async function clusterAt(points: readonly Point[], selection: Selection, place: 
 
 /** Without `--at`, a restore includes what an interrupted run has added to the current point. */
 function extentOf({ name, timeMs }: Point, log: BackedUpLog, { atMs, isExact, allRecords = false }: Selection): Extent {
-  // The newer copy of a compacted log may have a key only after the point.
-  const isCut = isExact === true && timeMs !== undefined && !log.compaction;
+  // A copy that has replaced that of the point may have a key only after it.
+  const isCut = isExact === true && timeMs !== undefined && !mayBeReplaced(log);
   return { isExact: name !== listName || atMs !== undefined || isCut, allRecords };
 }
 
@@ -161,7 +161,7 @@ function warningsOf({ point, contents, entries }: Part, selection: Selection): r
   ];
   const outdated = named(({ isOutdated }) => isOutdated);
   const erased = named(({ isErased }) => isErased);
-  const compacted = point.name === listName ? [] : named(({ compaction, isErased }) => compaction && !isErased);
+  const replaced = point.name === listName ? [] : named((entry) => mayBeReplaced(entry) && !entry.isErased);
   const transactional = named((entry) => hadTransactions(entry) && !entry.isErased);
   const warnings: string[] = [];
   if (contents.isIncomplete && selection.logs === undefined) {
@@ -171,9 +171,9 @@ function warningsOf({ point, contents, entries }: Part, selection: Selection): r
     warnings.push(`${quoted(outdated)} may lack records, because the run ${of(point)} could not read it`);
   if (erased.length > 0) warnings.push(`${quoted(erased)} is left out: its records are no longer in the backup`);
   if (transactional.length > 0) warnings.push(transactionsWarning(transactional, point));
-  if (compacted.length > 0) {
+  if (replaced.length > 0) {
     warnings.push(
-      `a backup has only the newest copy of a compacted log, so ${quoted(compacted)} lacks the keys that were overwritten, deleted or trimmed after the restore point`,
+      `an earlier release has stored this restore point, and kept only the newest copy of a compacted log. So ${quoted(replaced)} may lack the keys that were overwritten, deleted or trimmed after the point`,
     );
   }
   return warnings;

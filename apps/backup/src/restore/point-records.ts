@@ -78,7 +78,7 @@ function joined(copies: readonly LogCopy[], { nextOffset: end }: BackedUpLog): L
   return { ...last, ...range, batches: { [Symbol.asyncIterator]: batches } };
 }
 
-/** What the newest copy of a compacted log still has of an earlier point. */
+/** The records that the copy of a compacted log has before the end of an earlier point. */
 function compactedBefore(end: number, copy: LogCopy): LogCopy {
   const parts = async function* (): AsyncGenerator<HistoryPart> {
     for await (const { firstOffset, nextOffset, batches } of copy.history!.parts) {

@@ -20,7 +20,8 @@ export interface BackupOptions {
   readonly repairs?: boolean | undefined;
   /**
    * Removes older restore points, and the records that only they need, unless this machine's clock
-   * disagrees with the cluster's. Default: no record goes.
+   * disagrees with the cluster's. Default: only the former copies of compacted logs go, after 30
+   * days. With `Infinity`, those stay too.
    */
   readonly keepWithinMs?: number | undefined;
   /** Ends the run with its reason. The backup stays usable. */

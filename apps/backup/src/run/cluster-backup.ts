@@ -10,7 +10,6 @@ import {
   listName,
 } from '../backup-contents.js';
 import type { OpenBackup } from '../backup-place.js';
-import { withEarlierCopies } from '../earlier-copies.js';
 import { BackupError, type ExpectedError } from '../errors.js';
 import { BackupRun, type Outcome } from './backup-run.js';
 import { withoutDeletedLogs } from './deleted-logs.js';
@@ -147,7 +146,7 @@ export async function updateBackup(
   const after = {
     isIncomplete: isIncomplete || undefined,
     clusterId: clusterId ?? before.clusterId,
-    logs: await withEarlierCopies(withSourceIds(contents, before.logs, idOf), before, place),
+    logs: withSourceIds(contents, before.logs, idOf),
     groups: [...withDeniedCursors(saved, earlier, deniedIds), ...kept],
     partitioned,
     only,
@@ -171,9 +170,6 @@ export async function updateBackup(
     ...{ ...point, isIncomplete, hidden, ...removals },
     ...{ logs, groups: groups.length, failures, groupFailures: deniedGroups, only },
     partialForks: partialForks.map(({ entry }) => entry.name),
-    earlierCopies: after.logs.flatMap(({ name, earlierCopies = [] }) =>
-      earlierCopies.map((path) => ({ log: name, path: place.pathOf(path) })),
-    ),
   };
 }
 
@@ -282,7 +278,13 @@ function withoutRenamed(
 function keptEntry(log: LogDescription, old: BackedUpLog): BackedUpLog {
   const { id, directory, unreadable, firstOffset, nextOffset, term, isClosed, hasBlanks, hasTransactions } = old;
   const records = {
-    ...(directory !== undefined && { directory, firstOffset, unreadable }),
+    ...(directory !== undefined && {
+      directory,
+      series: old.series,
+      generation: old.generation,
+      firstOffset,
+      unreadable,
+    }),
     nextOffset,
     term,
     ...(isClosed && { isClosed }),

@@ -10,12 +10,23 @@ import {
   stampBatch,
 } from '@commitlog/record';
 import type { OpenBackup } from '../backup-place.js';
-import { type CopySummary, encodeHead, endOf, isCompactedBackup } from '../compacted-copy.js';
+import { type CopyHead, type CopySummary, encodeHead, endOf, isCompactedBackup } from '../compacted-copy.js';
 import type { CopyWriter } from '../copy-writer.js';
 import { BackupError } from '../errors.js';
 import { BrokenOff, storedBatch, type Update, type UpdateOptions } from './backup-log.js';
 
-type Options = UpdateOptions & { readonly logId: string };
+interface Options extends UpdateOptions {
+  readonly logId: string;
+  /** The copy in another directory that this one follows. The log must continue that too. */
+  readonly former?: CopySummary | undefined;
+  /** The head of this copy according to the backup's list. It stands in for a damaged one. */
+  readonly listedHead?: CopyHead | undefined;
+}
+
+export interface CompactedUpdate extends Update {
+  /** That of the copy's head. */
+  readonly generation?: number;
+}
 
 /** A verified copy, the read that has completed it, and the number of its new records. */
 type Copied = { readonly summary: CopySummary; readonly reading: Reading<Uint8Array>; readonly added: number };
@@ -23,10 +34,21 @@ type Copied = { readonly summary: CopySummary; readonly reading: Reading<Uint8Ar
 /** Number of times that a run begins a copy which compactions or trims overtake. */
 const attemptsMax = 3;
 
+/** A compacted log needs a new copy in another directory. Earlier restore points keep this one. */
+export class Superseded extends BrokenOff {
+  /** `undefined` if the copy is missing. */
+  readonly summary: CopySummary | undefined;
+
+  constructor(path: string, summary: CopySummary | undefined) {
+    super('gap', `${path} cannot be continued, because its log was compacted or trimmed`, path);
+    this.summary = summary;
+  }
+}
+
 /**
- * The backup of a compacted log (`compacted-copy.ts` has its format). A run adds new records until
- * the log is compacted or trimmed. Then it copies the log again: the tombstones of earlier values
- * may be gone, and erased values must leave the backup too.
+ * One copy of a compacted log (`compacted-copy.ts` has its format). Runs add new records until the
+ * log is compacted or trimmed. Then it needs a new copy, because the tombstones of earlier values
+ * may be gone.
  */
 export class CompactedBackup {
   readonly #path: string;
@@ -46,23 +68,31 @@ export class CompactedBackup {
   }
 
   /**
-   * Brings the backup up to date, and verifies it. A damaged copy is replaced.
+   * Brings the copy up to date, and verifies it. A damaged one is written again if the log still
+   * has its records.
    *
-   * @throws BrokenOff unless the log continues this backup; ApiError `UNAVAILABLE` if no copy can
-   *   be completed; BackupError `wrong-file`
+   * @throws Superseded; BrokenOff unless the log continues this backup; ApiError `UNAVAILABLE` if no
+   *   copy can be completed; BackupError `wrong-file`
    */
-  async update(log: LogHandle, options: Options): Promise<Update> {
+  async update(log: LogHandle, options: Options): Promise<CompactedUpdate> {
+    const { listedEnd = 0, former } = options;
+    // Earlier points would take other records under the name of their copy for their own.
+    if (this.#writer.isNew && options.listedEnd !== undefined) throw new Superseded(this.#path, undefined);
     const old = this.#writer.isNew ? undefined : await this.#openCopy(options);
-    const { listedEnd = 0 } = options;
     if (old && endOf(old) > listedEnd) this.#hasBlanks = await this.#writer.hasBlanksFrom(listedEnd);
-    const extended = old && (await this.#extend(old, log, options));
-    const { reading, summary: now, added } = extended ?? (await this.#replace(old, log, options));
+    const copied = await this.#complete(old, log, options).catch((error: unknown) => {
+      // An interrupted run has left this copy. Only the former one can refuse the log.
+      throw former && old && error instanceof BrokenOff ? new Superseded(this.#path, old) : error;
+    });
+    const { reading, summary: now, added } = copied;
+    if (former && endOf(now) < endOf(former)) throw this.#endsLater(endOf(former));
     this.#isComplete = true;
     return {
-      ...{ added, repaired: old?.isDamaged ? now.records - added : 0, damage: [] },
+      ...{ added, repaired: (old ?? former)?.isDamaged ? now.records - added : 0, damage: [] },
       ...{ records: now.records, firstOffset: now.head!.firstOffset, nextOffset: endOf(now) },
       hasBlanks: this.#hasBlanks,
       hasTransactions: reading.hasTransactions,
+      generation: now.head!.generation,
       logStart: now.head!.firstOffset,
       isClosed: reading.logClosed && reading.caughtUp,
     };
@@ -72,13 +102,24 @@ export class CompactedBackup {
     return this.#writer.close({ isUsable: this.#isComplete });
   }
 
+  async #complete(old: CopySummary | undefined, log: LogHandle, options: Options): Promise<Copied> {
+    if (old === undefined) return await this.#write(options.former, log, options);
+    const extended = await this.#extend(old, log, options);
+    if (extended !== undefined) return extended;
+    if (old.head?.logId !== options.logId) throw new Superseded(this.#path, old);
+    if (old.isDamaged) return await this.#write(old, log, options, old);
+    // The points of an empty copy need none of its entries.
+    if (old.last === undefined) return await this.#write(old, log, options);
+    throw new Superseded(this.#path, old);
+  }
+
   /** Describes the complete copy, and removes what an interrupted run has left after it. */
-  async #openCopy({ repairs }: Options): Promise<CopySummary> {
+  async #openCopy({ repairs, listedHead }: Options): Promise<CopySummary> {
     const { start, tail } = this.#writer;
     if (!isCompactedBackup({ start, end: tail })) throw this.#brokenOff('gap', 'is not that of a compacted log');
     const old = await this.#writer.summary(start, { readsAll: repairs });
     if (!old.isEndLost) await this.#writer.truncateAfter(old.lastIndex);
-    return old;
+    return { ...old, head: old.head ?? listedHead };
   }
 
   /**
@@ -103,10 +144,7 @@ export class CompactedBackup {
         if (!isContinued && (batch.term !== last.term || batch.timeMs !== last.appendTime)) {
           throw this.#brokenOff('other-records', `has another record at offset ${batch.firstOffset}`);
         }
-        const { generation, firstOffset, historyEnd } = reading.compaction ?? neverCompacted;
-        // After `log recover`, another compaction may have the generation of a lost one.
-        if (historyEnd > last.nextOffset) return;
-        if (isDamaged || !isSameLog || generation !== head.generation || firstOffset !== head.firstOffset) return;
+        if (isDamaged || !isSameLog || !isUnchanged(old, reading.compaction ?? neverCompacted, last.nextOffset)) return;
         if (isContinued) {
           await this.#keep(batch, kept);
           options.onBatch(batch, reading.lag ?? 0);
@@ -129,28 +167,40 @@ export class CompactedBackup {
     return { reading, summary, added: summary.records - old.records };
   }
 
-  /** Writes a new copy after the old one, verifies it, and only then removes the old one. */
-  async #replace(old: CopySummary | undefined, log: LogHandle, options: Options): Promise<Copied> {
+  /**
+   * Copies the whole log, verifies that, and only then removes the earlier entries.
+   *
+   * @param old the copy that the log must continue
+   * @param damaged the copy in this directory, if the new one must have all its records
+   */
+  async #write(old: CopySummary | undefined, log: LogHandle, options: Options, damaged?: CopySummary): Promise<Copied> {
     // A trim frees only whole segments or objects.
     await this.#writer.seal();
     const oldEnd = old === undefined ? 0 : endOf(old);
     for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
       const start = this.#writer.tail;
+      const reading = read(log, 'start', options);
       let added = 0;
       const onBatch = (batch: RecordBatch<Uint8Array>, recordsLeft: number): void => {
+        const view = reading.compaction ?? neverCompacted;
+        if (damaged && !isUnchanged(damaged, view, Math.max(oldEnd, options.listedEnd ?? 0))) {
+          throw new Superseded(this.#path, damaged);
+        }
         if (batch.firstOffset >= oldEnd) added += batch.records.length;
         else if (batch.term > (old?.last?.term ?? batch.term)) {
           throw this.#brokenOff('other-records', `has another record at offset ${batch.firstOffset}`);
         }
         options.onBatch(batch, recordsLeft);
       };
-      const reading = read(log, 'start', options);
       let isSound = false;
       try {
         const untilOffset = Math.max(options.untilOffset ?? Number.POSITIVE_INFINITY, oldEnd);
         if (!(await this.#copy(reading, { ...options, untilOffset, onBatch }))) continue;
         const summary = await this.#verified(start);
         if (endOf(summary) < oldEnd) throw this.#endsLater(oldEnd);
+        // A log that is trimmed to its end returns no batch.
+        if (damaged && summary.head?.firstOffset !== damaged.head?.firstOffset)
+          throw new Superseded(this.#path, damaged);
         isSound = true;
         await this.#writer.trimThrough(start);
         return { reading, summary, added };
@@ -223,6 +273,12 @@ export class CompactedBackup {
       this.#path,
     );
   }
+}
+
+/** Whether a log was neither compacted nor trimmed since its copy was begun. */
+function isUnchanged({ head }: CopySummary, view: CompactionView, copyEnd: number): boolean {
+  // After `log recover`, another compaction may have the generation of a lost one.
+  return view.generation === head?.generation && view.firstOffset === head.firstOffset && view.historyEnd <= copyEnd;
 }
 
 /** Stubs have the source headers from which a restore takes the cursors of `transform`. */

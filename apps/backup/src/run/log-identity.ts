@@ -1,6 +1,6 @@
 import { isRehearsalId } from '@commitlog/api';
 import type { LogDescription, LogHandle } from '@commitlog/client';
-import type { BackedUpLog, BackupContents } from '../backup-contents.js';
+import { type BackedUpLog, type BackupContents, seriesOf } from '../backup-contents.js';
 import { BrokenOff } from './backup-log.js';
 
 /**
@@ -91,7 +91,7 @@ export function entryIds(
   for (const [id, old] of entries) {
     const entry = byId.get(id) ?? byId.get(old.id);
     // A log that starts in another directory may have other records than the former one.
-    if (entry === undefined || (old.directory !== undefined && old.directory !== entry.directory)) continue;
+    if (entry === undefined || (old.directory !== undefined && seriesOf(old) !== seriesOf(entry))) continue;
     ids.set(id, entry.id).set(old.id, entry.id);
   }
   return (id) => ids.get(id) ?? id;

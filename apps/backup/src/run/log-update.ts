@@ -1,10 +1,11 @@
 import type { Commitlog, CommitlogError, LogDescription, LogHandle } from '@commitlog/client';
-import { type BackedUpLog, directoriesOf, ownStartOf } from '../backup-contents.js';
+import { type BackedUpLog, directoriesOf, ownStartOf, partsOfName, seriesOf } from '../backup-contents.js';
 import { copyNamed, type OpenBackup } from '../backup-place.js';
+import type { CopyHead, CopySummary } from '../compacted-copy.js';
 import { BackupError } from '../errors.js';
 import { isDamage } from '../log-copy.js';
 import { BackupLog, BrokenOff, UnreadableRecords, type Update, type UpdateOptions } from './backup-log.js';
-import { CompactedBackup } from './compacted-backup.js';
+import { CompactedBackup, type CompactedUpdate, Superseded } from './compacted-backup.js';
 import { withoutStaleProgress } from './stale-progress.js';
 
 /** A log whose new records were added. */
@@ -46,11 +47,12 @@ export async function updateLog(toUpdate: LogToUpdate, components: LogUpdateComp
   }
   const source = components.client.log(log.name);
   try {
-    const { directory, unreadable, update: all } = await copyRecords(source, toUpdate, components);
-    const { nextOffset, isClosed, logStart, hasBlanks, hasTransactions, ...update } = all;
+    const { directory, series, unreadable, update: all } = await copyRecords(source, toUpdate, components);
+    const { nextOffset, isClosed, logStart, hasBlanks, hasTransactions, generation, ...update } = all;
     const isWhole = unreadable === undefined || logStart >= unreadable.end;
     const firstOffset = Math.max(logStart, isWhole ? update.firstOffset : ownStartOf(log));
-    const records = { directory, firstOffset, nextOffset, term: Math.max(source.cluster.term, 1) };
+    const term = Math.max(source.cluster.term, 1);
+    const records = { directory, ...(log.compaction && { series, generation }), firstOffset, nextOffset, term };
     const marks = { ...(isClosed && { isClosed }), ...(hasTransactions && { hasTransactions }) };
     const entry = { ...settingsOf(log), ...records, ...(!isWhole && { unreadable }), ...marks };
     return { ...update, entry: hasBlanks || toUpdate.old?.hasBlanks ? { ...entry, hasBlanks: true } : entry };
@@ -59,12 +61,18 @@ export async function updateLog(toUpdate: LogToUpdate, components: LogUpdateComp
   }
 }
 
+/** A copy that is up to date. */
+interface UpdatedCopy {
+  readonly directory: string;
+  readonly update: CompactedUpdate;
+}
+
 /** A copy has no gaps. So the records after a lost archived object go to another directory. */
 async function copyRecords(
   source: LogHandle,
   toUpdate: LogToUpdate,
   components: LogUpdateComponents,
-): Promise<Pick<BackedUpLog, 'unreadable'> & { readonly directory: string; readonly update: Update }> {
+): Promise<Pick<BackedUpLog, 'unreadable' | 'series'> & UpdatedCopy> {
   const { log, old, owned, repairs } = toUpdate;
   const isSameLog = old?.id === log.id;
   // A repair tries the lost objects again.
@@ -74,33 +82,64 @@ async function copyRecords(
     unreadable &&= { ...unreadable, end: await firstReadable(source, unreadable.end, toUpdate) };
     return unreadable?.end;
   };
-  for (const directory of directoriesFor(log.id, own, owned)) {
-    const isLastArchived = log.archive !== undefined && isSameLog && own.includes(directory);
-    const attempt = async (): Promise<Update> => {
-      const backup = await open(directory, toUpdate, components);
-      const listedEnd = own.includes(directory) ? old?.nextOffset : undefined;
-      const options = { ...toUpdate, logId: log.id, findStart, isLastArchived, listedEnd };
-      try {
-        return await backup.update(source, options);
-      } finally {
-        await backup.close();
-      }
-    };
+  const updateIn = async (directory: string, former?: CopySummary): Promise<UpdatedCopy> => {
+    const isOwn = own.includes(directory);
+    const isLastArchived = log.archive !== undefined && isSameLog && isOwn;
+    const listedEnd = isOwn ? old?.nextOffset : undefined;
+    const listedHead = isOwn ? headOf(old!) : undefined;
+    const options = { ...toUpdate, logId: log.id, findStart, isLastArchived, listedEnd, listedHead, former };
+    const backup = await open(directory, toUpdate, components);
     try {
-      const update = await withoutStaleProgress(copyNamed(directory), attempt, components);
+      return { directory, update: await backup.update(source, options) };
+    } finally {
+      await backup.close();
+    }
+  };
+  for (const tried of directoriesFor(log.id, own, owned)) {
+    const attempt = (): Promise<UpdatedCopy> =>
+      updateIn(tried).catch((error: unknown) => {
+        if (!(error instanceof Superseded && own.includes(tried))) throw error;
+        if (error.summary?.isDamaged) {
+          components.onWarning(`earlier restore points of the log "${log.name}" stay damaged, in ${error.path}`);
+        }
+        return nextCopy(tried, toUpdate, (directory) => updateIn(directory, error.summary));
+      });
+    try {
+      const { directory, update } = await withoutStaleProgress(copyNamed(tried), attempt, components);
       const start = Math.max(update.logStart, ownStartOf(log), unreadable?.end ?? 0);
       if (log.archive !== undefined && update.firstOffset > start && update.added < update.records) {
         // An earlier run has begun this copy after lost objects, which may be back.
         if ((await firstReadable(source, start, toUpdate)) < update.firstOffset) continue;
         unreadable = { directories: unreadable?.directories ?? [], end: update.firstOffset };
       }
-      return { directory, update, unreadable };
+      return { directory, series: old && own.includes(tried) ? seriesOf(old) : directory, update, unreadable };
     } catch (error) {
-      if (error instanceof BrokenOff) requireNewStart(error, directory, toUpdate, components);
+      if (error instanceof BrokenOff) requireNewStart(error, tried, toUpdate, components);
       else if (error instanceof UnreadableRecords) {
-        const directories = [...(unreadable?.directories ?? []), ...(error.isCopyEmpty ? [] : [directory])];
+        const directories = [...(unreadable?.directories ?? []), ...(error.isCopyEmpty ? [] : [tried])];
         unreadable = { directories, end: error.continueAt };
       } else throw error;
+    }
+  }
+  throw new Error(`unreachable: an empty directory fits every log, also ${log.name}`);
+}
+
+function headOf({ id: logId, generation, firstOffset = 0 }: BackedUpLog): CopyHead | undefined {
+  return generation === undefined ? undefined : { logId, generation, firstOffset };
+}
+
+/** Continues a compacted log in the next directory. An interrupted run may have begun that. */
+async function nextCopy(
+  superseded: string,
+  { log, owned }: LogToUpdate,
+  updateIn: (directory: string) => Promise<UpdatedCopy>,
+): Promise<UpdatedCopy> {
+  const { id, number } = partsOfName(superseded);
+  for (const directory of directoriesFor(log.id, [], owned, id === log.id ? number + 1 : 1)) {
+    try {
+      return await updateIn(directory);
+    } catch (error) {
+      if (!(error instanceof Superseded)) throw error;
     }
   }
   throw new Error(`unreachable: an empty directory fits every log, also ${log.name}`);
@@ -180,9 +219,10 @@ function* directoriesFor(
   id: string,
   last: readonly string[],
   owned: ReadonlySet<string>,
+  firstPart = 1,
 ): Generator<string, void, undefined> {
   yield* last;
-  for (let part = 1; ; part += 1) {
+  for (let part = firstPart; ; part += 1) {
     const directory = part === 1 ? id : `${id}.${part}`;
     if (!owned.has(directory)) yield directory;
   }

@@ -3,6 +3,7 @@ import type { OpenBackup } from '../backup-place.js';
 import { BackupError } from '../errors.js';
 import { PointCheck } from '../point-check.js';
 import { damageOf, type EarlierPoint, keptPoints } from '../points.js';
+import { type EarlierCopy, formerCopyMs, removeFormerCopies } from './former-copies.js';
 import { forgetOldPoints, type OldPointOptions } from './old-points.js';
 import { thinOut } from './thinning.js';
 
@@ -17,16 +18,19 @@ export interface PointOptions extends OldPointOptions {
 
 export type KeptPoint = Pick<EarlierPoint, 'name' | 'timeMs'>;
 
-/**
- * Completes a run: it keeps the current point as an earlier one, and publishes the new one.
- *
- * @returns the time of the new point, and the names of the logs whose last copy is removed
- */
+export interface NewPoint {
+  readonly timeMs: number;
+  /** The names of the logs whose last copy is removed. */
+  readonly removedLogs: readonly string[];
+  readonly earlierCopies: readonly EarlierCopy[];
+}
+
+/** Completes a run: it keeps the current point as an earlier one, and publishes the new one. */
 export async function publishPoint(
   { before, after }: { readonly before: BackupContents | undefined; readonly after: BackupContents },
   backup: OpenBackup,
   options: PointOptions & { readonly onKept?: (last: KeptPoint) => void },
-): Promise<{ readonly timeMs: number; readonly removedLogs: readonly string[] }> {
+): Promise<NewPoint> {
   const { place, change } = backup;
   // A point from the future would count as the newest one until then.
   const nowMs = place.clock.wallMs() - options.clockErrorMs;
@@ -39,8 +43,15 @@ export async function publishPoint(
   const removedLogs = await forgetOldPoints({ newest: after, isOld }, backup, options);
   if (options.repairs) await repairPoints(backup, options);
   if (options.clockErrorMs === 0) await thinOut(await keptPoints(place), backup);
-  await change.publish({ ...after, timeMs, pointsSinceMs: before?.pointsSinceMs ?? timeMs });
-  return { timeMs, removedLogs };
+  const newest = { ...after, timeMs, pointsSinceMs: before?.pointsSinceMs ?? timeMs };
+  const hasOwnLimit = options.keepWithinMs === undefined && options.clockErrorMs === 0;
+  const earlierCopies = await removeFormerCopies(backup, {
+    newest,
+    oldestMs: hasOwnLimit ? timeMs - formerCopyMs : Number.NEGATIVE_INFINITY,
+    onWarning: options.onWarning,
+  });
+  await change.publish(newest);
+  return { timeMs, removedLogs, earlierCopies };
 }
 
 /** Keeps the current point. One stored by an earlier release counts as just made. */

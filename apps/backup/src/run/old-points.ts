@@ -1,4 +1,4 @@
-import type { BackedUpLog, BackupContents } from '../backup-contents.js';
+import { type BackedUpLog, type BackupContents, identitiesOf } from '../backup-contents.js';
 import type { OpenBackup } from '../backup-place.js';
 import { BackupError } from '../errors.js';
 import { damageOf, type EarlierPoint, keptPoints } from '../points.js';
@@ -53,9 +53,4 @@ async function lastCopiesIn(
 /** A deleted log stays in the list only for its forks. */
 function restorableLogs({ logs }: BackupContents): readonly BackedUpLog[] {
   return logs.filter(({ isErased, deleteTimeMs }) => !isErased && deleteTimeMs === undefined);
-}
-
-/** A renamed log keeps its id. A restored one keeps its name and its creation time. */
-function identitiesOf({ id, name, createTimeMs }: BackedUpLog): readonly string[] {
-  return [id, `${createTimeMs} ${name}`];
 }

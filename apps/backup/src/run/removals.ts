@@ -25,7 +25,7 @@ export function removalWarnings({ losses, gaps, vanished }: Removals, last: Kept
     ...listed(
       'the backup now follows a cluster that may have been restored from an older state',
       losses,
-      `Records were removed only where a compacted log has replaced them. A restore with ${at} gets the earlier logs and cursors. If this is the wrong cluster, run this command again with the right one.`,
+      `A restore with ${at} gets the earlier logs and cursors. If this is the wrong cluster, run this command again with the right one.`,
     ),
     ...listed(
       'the backup has a gap, because these records were removed before a run could copy them',

@@ -1,11 +1,12 @@
-import type { BackedUpLog, BackupContents } from '../backup-contents.js';
+import { type BackedUpLog, type BackupContents, seriesOf } from '../backup-contents.js';
 import type { OpenBackup } from '../backup-place.js';
 import { BackupError } from '../errors.js';
 import { damageOf, type EarlierPoint } from '../points.js';
 
 /*
  * Old restore points are thinned out, so that a year of hourly runs leaves about a hundred. That
- * removes no record, and never the last point that has a log or a range of it.
+ * never removes the last point that has a log or a range of it. The only records that it frees are
+ * values which compaction has replaced.
  */
 
 /** All points of this time stay. */
@@ -59,10 +60,11 @@ function isCovered({ previous, point, next }: Neighbours<BackedUpLog | undefined
   // A deleted log stays in the list for its forks.
   if (next.deleteTimeMs !== point.deleteTimeMs) return false;
   if (point.directory === undefined) return true;
-  if (next.directory !== point.directory) return false;
+  if (seriesOf(next) !== seriesOf(point)) return false;
   const startOf = ({ firstOffset = 0 }: BackedUpLog): number => firstOffset;
   if (startOf(next) <= startOf(point)) return true;
   // Retention moves the start all the time. Otherwise this is the last point before a trim.
-  const isRoutine = previous?.directory === point.directory && startOf(previous) < startOf(point);
+  const isRoutine =
+    previous !== undefined && seriesOf(previous) === seriesOf(point) && startOf(previous) < startOf(point);
   return isRoutine && previous.nextOffset >= Math.min(startOf(next), point.nextOffset);
 }

@@ -1,5 +1,5 @@
 import { mapAtOnce } from '@commitlog/runtime';
-import { type BackupContents, directoriesOf, isCopyDirectory } from '../backup-contents.js';
+import { type BackupContents, directoriesOf, isCopyDirectory, partsOfName } from '../backup-contents.js';
 import { type BackupChange, type BackupPlace, copyNamed, directoriesIn } from '../backup-place.js';
 import { BackupError } from '../errors.js';
 import { isDamage } from '../log-copy.js';
@@ -51,7 +51,7 @@ export async function removeUnneededRecords(place: BackupPlace, options: Options
 
 /** The copies of one log differ only in a number at the end of their names. */
 function logOf(copy: string): string {
-  return copy.replace(/\.\d+$/, '');
+  return partsOfName(copy).id;
 }
 
 /** @returns the first needed offset by the name of each copy; `undefined` if a point is damaged */

@@ -5,7 +5,6 @@ import { BucketWorld } from '../../sim/bucket-world.js';
 import {
   backUp,
   compact,
-  contentsOf,
   entriesIn,
   entriesUpTo,
   entryAt,
@@ -17,7 +16,6 @@ import {
 import { completeRun } from '../../sim/scenarios.js';
 import { deleteCopies } from '../../src/backup-edits.js';
 import { type BackupChange, onlyCopy } from '../../src/backup-place.js';
-import { withEarlierCopies } from '../../src/earlier-copies.js';
 import { BrokenOff } from '../../src/run/backup-log.js';
 import { withoutStaleProgress } from '../../src/run/stale-progress.js';
 
@@ -79,23 +77,6 @@ it.each([1, 1000])(
   },
 );
 
-it('names the progress of a compacted log that was set aside as an earlier copy', async () => {
-  const id = 'a'.repeat(32);
-  const copy = `logs/${id}`;
-  await run(async (change) => {
-    await withWriter(change, copy, (writer) => compact(writer, 1));
-    await change.publish(contentsOf([id]));
-  });
-  await run((change) => withWriter(change, copy, (writer) => compact(writer, 2)));
-  await run(async (change) => {
-    change.setProgressAside(copy);
-    await withWriter(change, copy, (writer) => compact(writer, 3));
-    await change.publish();
-  });
-  const [log] = await withEarlierCopies(compactedLogs(id), { logs: [] }, place());
-  expect(log!.earlierCopies).toEqual([expect.stringMatching(/^damaged\//)]);
-});
-
 it('warns of progress that is set aside, even if the log fails afterwards', async () => {
   await completeRun(world);
   await run((change) => withWriter(change, 'logs/large', (writer) => extend(writer, 30)));
@@ -106,18 +87,3 @@ it('warns of progress that is set aside, even if the log fails afterwards', asyn
   await expect(failed).rejects.toThrow('differs');
   expect(warnings).toEqual([expect.stringContaining('damaged/')]);
 });
-
-it('ends a run at an outage while it reads a kept list, but not at a missing one', async () => {
-  await completeRun(world);
-  await run((change) => change.keep('BACKUP-1.json', contentsOf([])).then(() => change.publish()));
-  const [kept] = world.keysWith('BACKUP-');
-  const logs = compactedLogs('compacted');
-  const failing = world.command({ faultOf: ({ key }) => (key === kept ? 'fail-before' : undefined) });
-  await expect(world.run(withEarlierCopies(logs, { logs: [] }, failing.place))).rejects.toThrow(kept);
-  world.objects.delete(kept!);
-  expect(await withEarlierCopies(logs, { logs: [] }, place())).toEqual(logs);
-});
-
-function compactedLogs(id: string) {
-  return contentsOf([id]).logs.map((log) => ({ ...log, compaction: {} }));
-}

@@ -1,6 +1,5 @@
 import { isRehearsalId } from '@commitlog/api';
 import type { BackupResult, ClusterUpdate, OneLogUpdate, PointSummary } from '@commitlog/backup';
-import { listed } from '@commitlog/backup/internal';
 import type { Result } from '../invocation.js';
 import { count, moment, range, some } from '../presentation/quantity.js';
 import { numeric, table } from '../presentation/table.js';
@@ -107,18 +106,11 @@ function setAsideWarning(copy: string): string {
   return `the backup keeps records of an unfinished run or a lost list, which a restore does not use. Delete them with --delete-copy ${copy}`;
 }
 
-function warningsOf({ earlierCopies, partialForks }: ClusterUpdate): readonly string[] {
-  return [
-    ...listed(
-      'these earlier copies of compacted logs still have any values that were erased since',
-      earlierCopies.map(({ log, path }) => `${path} (the log "${log}")`),
-      'Only earlier restore points use them. Delete them with --delete-copy, unless you need records that the cluster has lost.',
-    ),
-    ...partialForks.map(
-      (fork) =>
-        `the backup has only the own records of the fork "${fork}": the others need the permission consume for its source, or were purged`,
-    ),
-  ];
+function warningsOf({ partialForks }: ClusterUpdate): readonly string[] {
+  return partialForks.map(
+    (fork) =>
+      `the backup has only the own records of the fork "${fork}": the others need the permission consume for its source, or were purged`,
+  );
 }
 
 function failuresOf({ failures, groupFailures }: ClusterUpdate): readonly string[] {

@@ -15,8 +15,8 @@ import { some } from '../presentation/quantity.js';
 
 /** A wrong age must not end the nightly backups, so the run reports it after it has copied. */
 interface Age {
-  /** `undefined` if the unit is not clear. */
-  readonly ms?: number;
+  /** `Infinity` if the unit is not clear. */
+  readonly ms: number;
   readonly problem?: string;
 }
 
@@ -41,7 +41,7 @@ export function backupCommand(parent: Command, invocation: Invocation): void {
     .option('--log <name>', 'copy only this log or partitioned log; with --list, show its offsets', nonEmpty)
     .option(
       '--keep-within <age>',
-      'remove older restore points, and the records that only they need, such as 30d (default: no record is removed)',
+      'remove older restore points, and the records that only they need, such as 30d (default: only former copies of compacted logs go, after 30d)',
       ageOf,
     )
     .option('--partial', 'exit with 0 although the cluster has logs or groups that you may not read')
@@ -84,7 +84,8 @@ Examples:
 function ageOf(text: string): Age {
   const clearer = clearerUnit(text, timeUnits);
   if (clearer === undefined) return { ms: duration(text) };
-  return { problem: `--keep-within ${text}: expected ${clearer}. This run has removed nothing by its age` };
+  const problem = `--keep-within ${text}: expected ${clearer}. This run has removed nothing by its age`;
+  return { ms: Number.POSITIVE_INFINITY, problem };
 }
 
 async function run(place: BackupPlace, options: BackupOptions, invocation: Invocation): Promise<void> {

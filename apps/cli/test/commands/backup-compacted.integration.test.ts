@@ -88,7 +88,7 @@ function duringCopies(client: Commitlog<string>, act: () => Promise<void>) {
   return spy;
 }
 
-it('follows a compacted log, and keeps no erased value and no deleted key', async () => {
+it('follows a compacted log, and keeps erased values only for earlier points', async () => {
   const { dir, node, id, run, write, compact, has, restore } = await withLog();
   expect(await run('backup backup --log keys')).toMatchObject({ status: 0 });
   await write('a=erased b=deleted c=1');
@@ -107,10 +107,12 @@ it('follows a compacted log, and keeps no erased value and no deleted key', asyn
   const expected = ['2 c=1', '3 a=2', '6 d=2'];
   expect(await recordsOf(node)).toEqual(expected);
   expect((await run('backup backup')).out).toMatch(/verified 1: .* 3 records/);
+  expect([await has('backup', 'erased'), await has('backup', 'deleted')]).toEqual([true, true]);
+  await run('backup backup --keep-within 1ms');
   expect([await has('backup', 'erased'), await has('backup', 'deleted')]).toEqual([false, false]);
   expect(await run('log verify backup')).toMatchObject({ status: 0, out: expect.stringContaining('3 records') });
-  expect((await run(`log inspect backup/logs/${id}`)).out).toContain('offsets 0 to 6, with gaps');
-  expect((await run(`restore backup/logs/${id} one --node-id n1`)).err).toContain('has a compacted log');
+  expect((await run(`log inspect backup/logs/${id}.2`)).out).toContain('offsets 0 to 6, with gaps');
+  expect((await run(`restore backup/logs/${id}.2 one --node-id n1`)).err).toContain('has a compacted log');
   expect(await restore('backup')).toMatchObject({ records: 3, firstOffset: 0, nextOffset: 7 });
 
   const restored = await startedAt(join(dir, 'new'));
@@ -124,7 +126,7 @@ it('follows a compacted log, and keeps no erased value and no deleted key', asyn
   expect(await restore('backup')).toMatchObject({ records: 2, firstOffset: 6, nextOffset: 8 });
 });
 
-it('names each directory with erased values of a restored log, until it is deleted', async () => {
+it('names the former copy of a restored log, and sets a copy aside that it cannot open', async () => {
   const { dir, id, run, write, has, restore } = await withLog();
   await write('a=1 b=erased');
   await run('backup backup');
@@ -132,31 +134,16 @@ it('names each directory with erased values of a restored log, until it is delet
   const restored = await startedAt(join(dir, 'new'));
   await restored.client.log('keys').delete('b');
   await restored.client.logs.compact('keys');
-  const named = async (flags = ''): Promise<string[]> => {
-    const { out, err } = await run(`backup backup --json${flags}`, restored);
-    const paths = ((lastLine(out).earlierCopies ?? []) as { path: string }[]).map(({ path }) => path);
-    for (const path of paths) expect(err).toContain(`${path} (the log "keys")`);
-    return paths;
-  };
-  const former = join(dir, 'backup/logs', id);
-  expect(await named()).toEqual([former]);
+  const named = async (flags = '') => lastLine((await run(`backup backup --json${flags}`, restored)).out).earlierCopies;
+  const former = [{ log: 'keys', path: join(dir, 'backup/logs', id) }];
+  expect(await named()).toEqual(former);
 
-  // As after the run of an earlier release.
-  const list = join(dir, 'backup/BACKUP.json');
-  await writeFile(
-    list,
-    (await readFile(list, 'utf8')).replaceAll(/"(checksum|earlierCopies|pointsSinceMs)"/g, '"unknown"'),
-  );
-  expect(await named()).toEqual([former]);
-  for (const name of await readdir(join(dir, 'backup'))) {
-    if (name.startsWith('BACKUP-')) await rm(join(dir, 'backup', name));
-  }
   await writeFile(join(dir, 'backup/logs', (await restored.client.logs.describe('keys')).id, 'MANIFEST'), 'damaged');
-  const paths = await named(' --repair');
-  expect(paths).toEqual([expect.stringContaining('damaged'), former]);
+  expect(await named(' --repair')).toEqual(former);
+  expect((await run('backup backup --list --log keys --json')).out.match(/"ranges"/g)).toHaveLength(2);
+  expect(await run('log verify backup')).toMatchObject({ status: 0 });
 
-  for (const path of paths) await rm(path, { recursive: true });
-  expect(await named()).toEqual([]);
+  expect(await named(' --keep-within 1ms')).toBeUndefined();
   expect(await has('backup', 'erased')).toBe(false);
   await restored.stop();
   expect(await restore('backup')).toMatchObject({ records: 2, lost: [] });
@@ -193,6 +180,17 @@ it('keeps the old copy until a new one is complete, and replaces a damaged one',
   expect(await restored()).toEqual((await recordsOf(node)).filter((record) => record !== '9 j=lost'));
   expect(await run('backup crashed')).toMatchObject({ status: 0, out: expect.stringContaining('repaired') });
   expect((await run('log verify crashed')).out).toMatch(/^sound: .* 10 records/);
+});
+
+it('keeps a damaged copy if the log no longer has its records', async () => {
+  const { run, write, compact, flip, has } = await withLog();
+  await write('a=intact b=lost', 800_000);
+  await run('backup backup');
+  await flip('backup', 'lost ');
+  await write('a=2 b=2');
+  await compact();
+  expect(await run('backup backup')).toMatchObject({ status: 0, err: expect.stringContaining('stay damaged') });
+  expect(await has('backup', 'intact ')).toBe(true);
 });
 
 it('restores the compacted records of stopped nodes, also without their snapshots', async () => {
@@ -256,7 +254,7 @@ it('continues after a log has become compacted, also during a run', async () => 
     return await this.update(...args);
   });
   expect((await run('backup backup')).err).toContain('became compacted during the backup');
-  expect(await run('backup backup')).toMatchObject({ status: 0, err: expect.stringContaining(`logs/${id} (the log`) });
+  expect(await run('backup backup --json')).toMatchObject({ status: 0, out: expect.stringContaining(`logs/${id}"`) });
 
   await cp(join(dir, 'backup'), join(dir, 'other'), { recursive: true });
   const earlier = await startedAt(join(dir, 'new'));

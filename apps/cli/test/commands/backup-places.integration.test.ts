@@ -44,7 +44,7 @@ describe.each(['directory', 'bucket'])('a backup in a %s', (kind) => {
     expect(out).toBe('left\nright\n');
   });
 
-  it('follows a compacted log, erases its values, and repairs it', async () => {
+  it('follows a compacted log, and repairs it', async () => {
     const { client, run, json, append, has, damage, restored } = await withPlace(kind);
     await client.logs.create('keys', { compact: true });
     await append('keys', 'secret', 'a');
@@ -55,12 +55,14 @@ describe.each(['directory', 'bucket'])('a backup in a %s', (kind) => {
     await append('keys', 'other', 'b');
     await client.logs.compact('keys');
     expect((await run('backup PLACE')).out).toMatch(/verified 1: .* 2 records/);
+    await json('backup PLACE --keep-within 1ms');
     expect(await has('secret')).toBe(false);
 
     await damage('public');
     expect(await run('log verify PLACE')).toMatchObject({ status: 1 });
     expect((await run('restore PLACE new --node-id n1')).err).toContain('nothing was restored');
     await json('backup PLACE --repair');
+    await json('log verify PLACE');
     expect(await wordsOf(await restored(), 'keys')).toBe('public other');
   });
 

@@ -103,7 +103,7 @@ describe.each(['directory', 'bucket'])('in a %s', (kind) => {
     await json('log verify PLACE');
   });
 
-  it('warns that an earlier point of a compacted log lacks overwritten keys', async () => {
+  it('restores the overwritten keys of a compacted log, even after an unclear age', async () => {
     const { client, append, run, json, dir } = await withOrders();
     await client.logs.create('users', { compact: true });
     await append('users', 'ann', 'a');
@@ -112,9 +112,11 @@ describe.each(['directory', 'bucket'])('in a %s', (kind) => {
     await append('users', 'bert', 'b');
     await client.logs.compact('users');
     await json('backup PLACE');
+    expect(await run('backup PLACE --keep-within 7m', after(40))).toMatchObject({ status: 1 });
 
-    expect((await run(`restore PLACE new --node-id n1 --at ${point}`)).err).toContain('"users" lacks the keys that');
-    expect(await valuesOf(await startedAt(join(dir, 'new')), 'users')).toEqual([expect.stringMatching(/^ann /)]);
+    expect(await run(`restore PLACE new --node-id n1 --at ${point}`)).toMatchObject({ status: 0, err: '' });
+    const values = await valuesOf(await startedAt(join(dir, 'new')), 'users');
+    expect(values).toEqual([expect.stringMatching(/^ann /), expect.stringMatching(/^bob /)]);
   });
 
   it('keeps the name and settings of one plain log, which still becomes default without --log', async () => {
