@@ -9,6 +9,7 @@ import { DamageRun, damageStates, drawDamagePlan } from './damage/damage-run.js'
 import { Faults } from './faults.js';
 import { Fleet } from './fleet.js';
 import { drawGrowthPlan, GrowthRun, growthStates } from './growth/growth-run.js';
+import { drawSlowFencePlan, SlowFenceRun } from './growth/slow-fence-run.js';
 import { dayMs, KnownLog } from './known-log.js';
 import { LogUser } from './log-user.js';
 import type { SimulatedNode } from './node.js';
@@ -63,6 +64,7 @@ export async function runSeed(seed: string, components: RunComponents): Promise<
     { name: 'archive', plan: drawArchivePlan(seed), Run: ArchiveRun },
     { name: 'status', plan: drawStatusPlan(seed), Run: StatusRun },
     { name: 'growth', plan: drawGrowthPlan(seed), Run: GrowthRun },
+    { name: 'slow fence', plan: drawSlowFencePlan(seed), Run: SlowFenceRun },
     { name: 'space', plan: drawSpacePlan(seed), Run: SpaceRun },
     { name: 'ageing', plan: drawAgeingPlan(seed), Run: AgeingRun },
     { name: 'order', plan: drawOrderPlan(seed), Run: OrderRun },

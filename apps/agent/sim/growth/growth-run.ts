@@ -42,7 +42,7 @@ export class GrowthRun extends HealthyRun {
     const producing = Promise.all(producers.map((producer) => producer.run()));
     for (const count of counts.slice(1)) {
       await world.pass(world.random.pick([0, 2000, 2000]));
-      await this.#grow(count, producers);
+      await this.grow(count, producers);
     }
     await world.pass(1500);
     world.isHealed = true;
@@ -55,15 +55,14 @@ export class GrowthRun extends HealthyRun {
     );
   }
 
-  async #grow(partitions: number, producers: readonly KeyedProducer[]): Promise<void> {
+  protected async grow(partitions: number, producers: readonly KeyedProducer[]): Promise<void> {
     const { world, fleet, sometimes } = this;
     if (world.random.chance(0.5)) await this.#cutFromCatalog();
     for (const producer of producers) producer.hurry();
     await world.pass(200);
-    const request = { name, partitions, unordered: false, dryRun: false };
-    const growing = fleet.onAnyNode((channel) => logsOn(channel).growPartitionedLog(request, settings));
+    const growing = this.requestGrowth(partitions);
     for (const step of steps) {
-      const node = await this.#firstWith(step, partitions);
+      const node = await this.firstWith(step, partitions);
       if (node === undefined || world.random.chance(0.6)) continue;
       sometimes.reached(stateOf(step));
       await (world.random.chance(0.5) ? node.kill() : node.cutPower());
@@ -72,6 +71,11 @@ export class GrowthRun extends HealthyRun {
     await world.pass(world.random.pick([0, 1000]));
     world.healLinks();
     await this.untilAnswered(growing);
+  }
+
+  protected requestGrowth(partitions: number): Promise<unknown> {
+    const request = { name, partitions, unordered: false, dryRun: false };
+    return this.fleet.onAnyNode((channel) => logsOn(channel).growPartitionedLog(request, settings));
   }
 
   /** The leader of the first partition still accepts appends, and does not learn of the growth. */
@@ -86,7 +90,7 @@ export class GrowthRun extends HealthyRun {
   }
 
   /** Waits for the first node that has applied a step. That is the leader that has committed it. */
-  async #firstWith(step: Step, count: number): Promise<SimulatedNode | undefined> {
+  protected async firstWith(step: Step, count: number): Promise<SimulatedNode | undefined> {
     for (const endMs = this.world.nowMs + stepMs; this.world.nowMs < endMs; await this.world.pass(2)) {
       // A node that has just started has no catalog yet.
       for (const node of this.fleet.members)
