@@ -14,6 +14,7 @@ import { dayMs, KnownLog } from './known-log.js';
 import { LogUser } from './log-user.js';
 import type { SimulatedNode } from './node.js';
 import { drawOperationsPlan, OperationsRun } from './operations/operations-run.js';
+import { drawStalledMovePlan, StalledMoveRun, stalledMoveStates } from './operations/stalled-move-run.js';
 import { drawStatusPlan, StatusRun, statusStates } from './operations/status-run.js';
 import { drawOrderPlan, OrderRun } from './overload/order-run.js';
 import { drawOverloadPlan, OverloadRun } from './overload/overload-run.js';
@@ -49,6 +50,7 @@ export async function runSeed(seed: string, components: RunComponents): Promise<
     ...states,
     ...statusStates,
     ...growthStates,
+    ...stalledMoveStates,
     ...ageingStates,
     ...transactionStates,
     ...damageStates,
@@ -65,6 +67,7 @@ export async function runSeed(seed: string, components: RunComponents): Promise<
     { name: 'status', plan: drawStatusPlan(seed), Run: StatusRun },
     { name: 'growth', plan: drawGrowthPlan(seed), Run: GrowthRun },
     { name: 'slow fence', plan: drawSlowFencePlan(seed), Run: SlowFenceRun },
+    { name: 'stalled move', plan: drawStalledMovePlan(seed), Run: StalledMoveRun },
     { name: 'space', plan: drawSpacePlan(seed), Run: SpaceRun },
     { name: 'ageing', plan: drawAgeingPlan(seed), Run: AgeingRun },
     { name: 'order', plan: drawOrderPlan(seed), Run: OrderRun },
