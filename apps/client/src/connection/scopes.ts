@@ -77,7 +77,7 @@ export class ClientScope {
     this.routers = new KeyRouters(weakMap(), {
       senderOf: (log, partitioning) => this.of(log).useAsPartition(partitioning).appends,
       locate: (log) => this.#table.byName.get(log)?.locate(),
-      doubtProducers: (log) => this.#table.byName.get(log)?.doubtProducers(),
+      doubtProducers: (log) => this.doubtProducers(log),
     });
     this.connections = new Connections(init, components);
     this.#table = new ScopeTable(weakMap(), backgroundClock);
@@ -104,6 +104,11 @@ export class ClientScope {
   open(log: string): LogScope {
     if (this.#isClosed) throw closed('the client');
     return new LogScope(log, this, this.#table);
+  }
+
+  /** See {@link LogScope.doubtProducers}. */
+  doubtProducers(log: string): void {
+    this.#table.byName.get(log)?.doubtProducers();
   }
 
   /** The management of all logs. */

@@ -1,5 +1,6 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type Commitlog, connect, type LogDescription, type LogHandle, text } from '../../src/index.js';
 
 let cluster: TestCluster;
@@ -28,6 +29,27 @@ async function listed(logs: AsyncIterable<LogDescription>): Promise<string[]> {
 }
 
 describe('logs of a cluster', () => {
+  test.each([{}, { partitions: 2 }])(
+    'sends no batch with the producer of a log that it has deleted: %o',
+    async (shape) => {
+      const name = `again-${shape.partitions ?? 1}`;
+      const refusals: string[] = [];
+      const note = (retry: unknown) => {
+        const { log, error } = retry as { log: string; error: { code: string } };
+        if (log.startsWith(name)) refusals.push(error.code);
+      };
+      subscribe('commitlog:client:retry', note);
+      onTestFinished(() => void unsubscribe('commitlog:client:retry', note));
+      for (const value of ['old', 'new']) {
+        await client.logs.create(name, shape);
+        await client.log(shape.partitions ? `${name}/1` : name).append(value);
+        await client.logs.delete(name);
+        await client.logs.purge(name);
+      }
+      expect(refusals).not.toContain('UNKNOWN_PRODUCER');
+    },
+  );
+
   test('each log has its own records, over one client', async () => {
     const names = ['orders/0', 'orders/1', 'orders/2'];
     for (const name of names) await client.logs.create(name, { replicas: 1 });
