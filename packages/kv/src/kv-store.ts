@@ -15,6 +15,7 @@ import { SnapshotSchedule } from './snapshot-schedule.js';
 import { keyValueOf, type StateEvent } from './state/entry.js';
 import type { KvState } from './state/kv-state.js';
 import { KvStorage } from './storage/kv-storage.js';
+import { StoreCopy } from './store-copy.js';
 import type {
   Change,
   KeyValue,
@@ -184,6 +185,12 @@ export class KvStore implements Store {
       entries.push(keyValueOf(entry));
     }
     return { entries, revision: state.revision, hasMore: false };
+  }
+
+  /** Copies all keys in one step. The copy shares their values with the store. */
+  async copy(options: ReadOptions = {}): Promise<StoreCopy> {
+    requireObject('options', options);
+    return new StoreCopy(Array.from((await this.#read(options)).from('')));
   }
 
   version(): symbol | undefined {

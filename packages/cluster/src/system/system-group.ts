@@ -49,7 +49,7 @@ export interface SystemGroupComponents
  */
 export class SystemGroup {
   /** For all parts of this node that read or write the store. */
-  readonly store: SystemStore;
+  readonly store: SystemStore & Pick<KvStore, 'copy'>;
   /** For other nodes. */
   readonly service: Handlers<typeof systemV1.SystemServiceDefinition>;
   /** Complete only while this node leads the group. */
