@@ -12,6 +12,8 @@ export const protocolNumbers = {
   keyPlacement: 19,
   /** Shares, kept jobs and notes of workers that order only the records with a key. */
   orderedConcurrency: 19,
+  /** Backups that are the cluster at one instant. */
+  backupCuts: 19,
 } as const;
 
 /**

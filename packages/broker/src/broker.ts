@@ -97,6 +97,15 @@ export class Broker {
     return this.#markers.mark(log, marker, { signal, timesForwarded });
   }
 
+  /**
+   * Makes the appends and markers of some logs wait on this node. Those in flight go on.
+   *
+   * @returns a function that ends the wait
+   */
+  holdAppends(isHeld: (log: string) => boolean): () => void {
+    return this.#parts.scheduler.hold(isHeld);
+  }
+
   /** Searches a partition for misplaced keys, for another node. Checks no permission. */
   checkKeys(call: Call, fromOffset: number, caller: Caller): Promise<CheckedKeys> {
     return this.#strayKeys.check(call, fromOffset, caller);

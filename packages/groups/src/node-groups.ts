@@ -4,7 +4,9 @@ import type { Broker, Caller } from '@commitlog/broker';
 import type { NodeLogs } from '@commitlog/catalog';
 import { ownCopy, partitionedNameOf } from '@commitlog/catalog';
 import type { NodeParts } from '@commitlog/cluster';
+import type { StoreCopy } from '@commitlog/kv';
 import { type Clock, collectInTurns, type Logger, type Random } from '@commitlog/runtime';
+import { CopiedGroups } from './administration/copied-groups.js';
 import { type GroupLag, type GroupLagComponents, groupLags } from './administration/group-lag.js';
 import { JobAdministration } from './administration/job-administration.js';
 import { TransactionAdministration } from './administration/transaction-administration.js';
@@ -108,6 +110,12 @@ export class NodeGroups {
   close(): void {
     this.#closed.abort();
     this.coordinator.close();
+  }
+
+  /** The groups and transactions in a copy of the store. */
+  inCopy(copy: StoreCopy): Promise<CopiedGroups> {
+    const { system, security, clock, logger } = this.#with;
+    return CopiedGroups.read(copy, { store: system.store, access: new GroupAccess(security), clock, logger });
   }
 
   async lags(): Promise<readonly GroupLag[]> {

@@ -95,6 +95,7 @@ export { DiskBudget, type DiskBudgetComponents } from './space/disk-budget.js';
 export type { DiskForecast, DiskOutlook, DiskPlace } from './space/disk-forecast.js';
 export type { DiskSpace } from './space/disk-space.js';
 export { type DerivedState, decodeState, encodeState, stateFrom } from './state/derived-state.js';
+export type { LogEnd } from './state/log-end.js';
 export type { LogState } from './state/log-state.js';
 export { type TimeRange, TimeRanges } from './state/time-ranges.js';
 export { storedConfiguration } from './storage/configurations.js';

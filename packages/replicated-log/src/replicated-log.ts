@@ -20,6 +20,7 @@ import { Restoration, type RestoreStep } from './serving/restoration.js';
 import { ServedLog } from './serving/served-log.js';
 import type { ReplicatedLogComponents, ReplicatedLogSettings } from './settings.js';
 import type { CopyRequest } from './space/disk-budget.js';
+import { endOf, type LogEnd } from './state/log-end.js';
 import { NewestBatches } from './state/newest-batches.js';
 import { logMachine } from './storage/log-machine.js';
 import { LogStorage } from './storage/log-storage.js';
@@ -253,6 +254,17 @@ export class ReplicatedLog extends ServedLog {
    */
   survivingEnds(carriesLogs: boolean): Promise<SurvivingEnds> {
     return survivingEnds(this.#storage, carriesLogs);
+  }
+
+  /**
+   * Where this log ends now on this member, and each log that has entries in its Raft group.
+   *
+   * @param id the key of this log in the result
+   */
+  ends(id: string): ReadonlyMap<string, LogEnd> {
+    const ends = new Map([[id, endOf(this.#storage.state)]]);
+    for (const [each, { hasEntries, state }] of this.#storage.carried) if (hasEntries) ends.set(each, endOf(state));
+    return ends;
   }
 
   /** The ids of the logs that have entries in this log's Raft group. */

@@ -63,6 +63,9 @@ import type { Journal } from '@commitlog/log';
 import { nodeOf } from '@commitlog/raft';
 import type { DiskBudget, ReplicatedLog } from '@commitlog/replicated-log';
 import type { Configuration } from '../configuration/settings.js';
+import { cutService, otherNode, ownNode } from '../cuts/cut-nodes.js';
+import { Cuts } from '../cuts/cuts.js';
+import { NodeCuts } from '../cuts/node-cuts.js';
 import { type ClientServices, type ClientServicesComponents, clientServices } from '../grpc/client-services.js';
 import type { LogHandlers } from '../grpc/log-service.js';
 import { LogSizes } from '../grpc/log-sizes.js';
@@ -133,6 +136,7 @@ export class ClusterNode implements ClientServices {
   readonly #departure: Departure;
   readonly #nodeGroups: NodeGroups;
   readonly #sizes: LogSizes;
+  readonly #cuts: NodeCuts;
   readonly #alarms: Alarms;
 
   /** Opens this node's log. The node takes part in the cluster after `start`. */
@@ -162,6 +166,11 @@ export class ClusterNode implements ClientServices {
     this.liveness = parts.liveness;
     this.batchBytesMax = () => batchBytesMaxUnder(log.metadata, founding);
 
+    this.#cuts = new NodeCuts({
+      groups: () => [[defaultLog, log], ...this.logs.replicas.groups().map(([{ id }, group]) => [id, group] as const)],
+      holdAppends: (isHeld) => this.broker.holdAppends(isHeld),
+      clock,
+    });
     this.logs = this.#newLogs();
     const { followers, inSync } = syncReports(parts, this.logs, clock);
     this.followers = followers;
@@ -406,6 +415,7 @@ export class ClusterNode implements ClientServices {
         isClockTrusted: () => clocks.isTrusted,
         nodeCompaction: {
           onRun: metrics.observeCompaction,
+          isPostponed: (compacted) => this.#cuts.needs(compacted),
           findHiding: (partition, tombstones, signal) => this.broker.findHiding(partition, tombstones, signal),
         },
         archive: this.#newArchive(),
@@ -548,6 +558,7 @@ export class ClusterNode implements ClientServices {
         return (node) => !this.liveness.isMissing(node) && !behind.includes(node);
       },
       sizes: this.#sizes,
+      cuts: this.#newCuts(),
       quotas: quotaHandlers({
         self: nodeId,
         logs,
@@ -574,6 +585,17 @@ export class ClusterNode implements ClientServices {
     };
   }
 
+  #newCuts(): Cuts {
+    const { system, features, forwarding } = this.#parts;
+    const { clock, random } = this.#with;
+    return new Cuts({
+      ...{ broker: this.broker, catalog: this.logs.catalog, features, clock, random },
+      copyStore: (signal) => system.copy(signal),
+      groupsIn: (copy) => this.#nodeGroups.inCopy(copy),
+      nodes: () => [ownNode(this.#cuts), ...this.#peers.map((node) => otherNode(node, forwarding))],
+    });
+  }
+
   /** The service with which operators compare and recover replicas, and the one that it asks. */
   #replicaServices(): Pick<ClusterNode, 'replicasService' | 'inspectionService'> {
     const { identity, system, forwarding, liveness } = this.#parts;
@@ -593,6 +615,7 @@ export class ClusterNode implements ClientServices {
       },
       inspectionService: {
         ...inspector,
+        ...cutService(this.#cuts),
         checkBucket: async ({ probe }) => ({ problem: await logs.archive!.access.answer(probe) }),
         listLedGroups: () => ({ groups: this.followers.report() }),
         getLogSizes: ({ logIds }) => ({ sizes: this.#sizes.own(logIds) }),

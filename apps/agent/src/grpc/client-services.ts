@@ -24,7 +24,7 @@ export interface ClientServices {
 
 export interface ClientServicesComponents
   extends Omit<Listener, 'addressOf'>,
-    Pick<LogsServiceComponents, 'rewindRestored' | 'quotas'> {
+    Pick<LogsServiceComponents, 'rewindRestored' | 'quotas' | 'cuts'> {
   readonly broker: Broker;
   readonly gossip: Pick<Gossip, 'members'>;
   readonly followers: Pick<Followers, 'report'>;

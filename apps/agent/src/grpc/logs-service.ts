@@ -1,16 +1,17 @@
-import { ApiError, type CallContext, encodeBlocking, type Handlers, logsV1, requireInteger } from '@commitlog/api';
-import type { Broker, CatalogLog, LogPurpose, LogSettings, PartitionedLog } from '@commitlog/broker';
-import { contentTypeOf, isForksOnly, type LogAdministration, partitionedNameOf, withAddress } from '@commitlog/broker';
-import { bufferOf, defaultContentType } from '@commitlog/runtime';
+import { ApiError, type CallContext, encodeBlocking, type Handlers, type logsV1, requireInteger } from '@commitlog/api';
+import type { Broker, CatalogLog, LogPurpose } from '@commitlog/broker';
+import { isForksOnly, type LogAdministration, withAddress } from '@commitlog/broker';
+import { bufferOf } from '@commitlog/runtime';
 import { statusOf } from './compaction-messages.js';
 import { type CreateTokenComponents, createToken } from './create-token.js';
+import { type CutHandlersComponents, cutHandlers } from './cut-handlers.js';
 import type { AddressOf } from './listener.js';
-import { growthOf } from './log-messages.js';
+import { described, describedPartitioned } from './log-descriptions.js';
 import type { LogSizes } from './log-sizes.js';
 import type { QuotaHandlers } from './quota-handlers.js';
 import { chosenPlacementOf, settingsOf, wantedRestoreOf } from './settings-messages.js';
 
-export interface LogsServiceComponents extends CreateTokenComponents {
+export interface LogsServiceComponents extends CreateTokenComponents, CutHandlersComponents {
   readonly broker: Pick<Broker, 'session' | 'throttle'>;
   readonly quotas: QuotaHandlers;
   readonly addressOf: AddressOf;
@@ -19,19 +20,10 @@ export interface LogsServiceComponents extends CreateTokenComponents {
   readonly rewindRestored: (logs: readonly CatalogLog[]) => Promise<void>;
 }
 
-const { LogState } = logsV1;
-
 /** Number of forks that a list names for each log, so that a page fits into a message. */
 const listedForksMax = 5;
 /** How long a description waits for the leader of a compacted log. */
 const statusMsMax = 1000;
-
-const stateOf = {
-  created: LogState.CREATED,
-  active: LogState.ACTIVE,
-  deleted: LogState.DELETED,
-  purged: LogState.DELETED,
-} as const satisfies Record<CatalogLog['state'], logsV1.LogState>;
 
 /** The gRPC service `log.v1.Logs`, which creates, lists and changes logs. */
 export function logsService(components: LogsServiceComponents): Handlers<typeof logsV1.LogsDefinition> {
@@ -203,6 +195,7 @@ export function logsService(components: LogsServiceComponents): Handlers<typeof 
       return {};
     },
 
+    ...cutHandlers(components),
     ...components.quotas,
 
     createToken(request, context) {
@@ -226,80 +219,6 @@ async function compactionStatusOf(
     if (error instanceof ApiError) return undefined;
     throw error;
   }
-}
-
-function described(log: CatalogLog): logsV1.LogDescription {
-  const { name, id, state, settings, createdMs, stream, deadLettersOf, partition } = log;
-  const { ttlSeconds, expiresAtMs, fork, forksOnlyMs } = stream ?? {};
-  const deletedMs = log.deletedMs ?? forksOnlyMs;
-  return {
-    log: name,
-    id,
-    state: isForksOnly(log) ? LogState.DELETED : stateOf[state],
-    ...describedSettings(settings),
-    createTimeMs: BigInt(createdMs),
-    ...(deletedMs !== undefined && { deleteTimeMs: BigInt(deletedMs) }),
-    ...(deadLettersOf !== undefined && { deadLettersOf }),
-    contentType: contentTypeOf(log),
-    restore: describedRestore(log),
-    ...(ttlSeconds !== undefined && { ttlMs: BigInt(ttlSeconds * 1000) }),
-    ...(expiresAtMs !== undefined && { expireTimeMs: BigInt(expiresAtMs) }),
-    fork: fork && {
-      ...{ sourceId: fork.source, offset: BigInt(fork.offset) },
-      requestedOffset: BigInt(fork.asked.offset),
-      requestedSubOffset: BigInt(fork.asked.subOffset),
-    },
-    partition: partition && {
-      name: partitionedNameOf(log)!,
-      id: partition.of,
-      index: partition.index,
-      partitions: partition.count,
-      hash: partition.hash,
-      growth: growthOf(partition),
-    },
-  };
-}
-
-function describedPartitioned(log: PartitionedLog): logsV1.PartitionedLogDescription {
-  const { name, id, count: partitions, hash, settings, contentType = defaultContentType, createdMs, deletedMs } = log;
-  const placement = log.keyPlacement?.state;
-  return {
-    ...{ name, id, partitions, hash, contentType },
-    ...((placement === 'hash' || placement === 'any') && { keyPlacement: placement }),
-    growth: growthOf(log),
-    restore: describedRestore(log),
-    ...describedSettings(settings),
-    createTimeMs: BigInt(createdMs),
-    ...(deletedMs !== undefined && { deleteTimeMs: BigInt(deletedMs) }),
-  };
-}
-
-function describedRestore({ restore }: CatalogLog | PartitionedLog): logsV1.UnfinishedRestore | undefined {
-  return restore && (restore.pointMs === undefined ? {} : { pointTimeMs: BigInt(restore.pointMs) });
-}
-
-function describedSettings({
-  replicas,
-  retention,
-  compaction,
-  archive,
-  kafka = {},
-}: LogSettings): Pick<logsV1.LogDescription, 'replicas' | 'retention' | 'compaction' | 'archive' | 'kafka'> {
-  const { maxAgeMs, maxBytes } = retention;
-  const { minAgeMs, tombstoneMs } = compaction ?? {};
-  return {
-    replicas,
-    retention: {
-      ...(maxAgeMs !== undefined && { maxAgeMs: BigInt(maxAgeMs) }),
-      ...(maxBytes !== undefined && { maxBytes: BigInt(maxBytes) }),
-    },
-    compaction: compaction && {
-      ...(minAgeMs !== undefined && { minAgeMs: BigInt(minAgeMs) }),
-      ...(tombstoneMs !== undefined && { tombstoneMs: BigInt(tombstoneMs) }),
-    },
-    archive: archive && (archive.afterMs === undefined ? {} : { afterMs: BigInt(archive.afterMs) }),
-    kafka: Object.keys(kafka).length === 0 ? undefined : { values: kafka },
-  };
 }
 
 /** The catalog checks the values. */

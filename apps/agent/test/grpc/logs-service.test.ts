@@ -21,7 +21,16 @@ function contextOf(mayUse: CallContext['mayUse'] = () => true): CallContext {
 function serviceWith(catalog: Catalog = new MemoryCatalog(['n1'])) {
   const broker = brokerWith({ logs: { catalog } });
   const quotas = {} as never;
-  return logsService({ broker, tokens, addressOf, sizes, quotas, clock, rewindRestored: async () => {} });
+  return logsService({
+    broker,
+    tokens,
+    addressOf,
+    sizes,
+    quotas,
+    clock,
+    cuts: {} as never,
+    rewindRestored: async () => {},
+  });
 }
 
 const listed = { prefix: '', after: '', limit: 0, deleted: false };

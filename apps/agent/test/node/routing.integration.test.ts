@@ -77,7 +77,7 @@ class Front {
     const services = clientServices(addressOf, {
       ...{ broker, clock, clusterId: 'test', legacyClients: false, gossip: { members: () => [] } },
       ...{ followers: { report: () => [] }, tokens: {} as never, groups: {} as never, admin: { log } as never },
-      ...{ sizes: {} as never, syncOfNodes: {} as never, zoneOf: () => undefined },
+      ...{ sizes: {} as never, cuts: {} as never, syncOfNodes: {} as never, zoneOf: () => undefined },
       quotas: { setQuota: unused, listQuotas: unused, deleteQuota: unused },
       rewindRestored: async () => {},
       observeAppend: () => () => {},

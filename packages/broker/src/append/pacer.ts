@@ -7,6 +7,8 @@ import { ClientWindow, type Flow, grantedBytes, SharedWindow } from './windows.j
 const checkMs = 125;
 
 export interface PacedQueue {
+  /** The name of its log. */
+  readonly log: string;
   readonly pace: ClientPace;
   readonly waitingBytes: number;
   /** Sends as many batches as `Pacer.delay` allows. */
@@ -63,6 +65,8 @@ export class Pacer {
   /** Number of clients that wait for their windows. They share the minimum of one window. */
   #delayedClients = 0;
   #isRunDue = false;
+  /** The queues that wait for each hold. */
+  readonly #holds = new Map<(log: string) => boolean, Set<PacedQueue>>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -74,6 +78,15 @@ export class Pacer {
   schedule(queue: PacedQueue): void {
     queue.pace.ready.add(queue);
     this.#wake(queue.pace);
+  }
+
+  /** Drains no queue of some logs. @returns a function that ends this */
+  hold(isHeld: (log: string) => boolean): () => void {
+    const queues = new Set<PacedQueue>();
+    this.#holds.set(isHeld, queues);
+    return () => {
+      if (this.#holds.delete(isHeld)) for (const queue of queues) this.schedule(queue);
+    };
   }
 
   /** @returns why a queue must keep its next batch, if it must. It is drained again after that */
@@ -188,12 +201,18 @@ export class Pacer {
       if (queue === undefined) continue;
       queues.delete(queue);
       this.#clients.add(pace);
-      queue.drain();
+      if (this.#holds.size === 0 || !this.#waitsForHold(queue)) queue.drain();
     }
     this.#isRunDue = this.#clients.size > 0;
     if (this.#isRunDue) this.#clock.after(0, this.#loop);
     this.#rounds.propose();
   };
+
+  #waitsForHold(queue: PacedQueue): boolean {
+    const hold = this.#holds.entries().find(([isHeld]) => isHeld(queue.log));
+    hold?.[1].add(queue);
+    return hold !== undefined;
+  }
 
   #scheduleStalled({ stalled }: ClientPace): void {
     for (const queue of stalled) this.schedule(queue);

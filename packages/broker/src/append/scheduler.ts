@@ -19,6 +19,11 @@ export class AppendScheduler {
     this.#shared = { router, logs, wakeup, clock, observeWait, memory: new AppendMemory(), pacer: new Pacer(clock) };
   }
 
+  /** See {@link Pacer.hold}. */
+  hold(isHeld: (log: string) => boolean): () => void {
+    return this.#shared.pacer.hold(isHeld);
+  }
+
   /** Adds a connection, a stream or a single request. The scheduler keeps no idle client. */
   client(): ScheduledClient {
     return new ScheduledClient(this.#shared);

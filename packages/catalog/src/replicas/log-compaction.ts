@@ -10,6 +10,8 @@ import { compactionOf, hasCompaction } from './replica-settings.js';
 /** What the compacted logs of a node share. */
 interface NodeCompaction {
   readonly onRun: (outcome: 'done' | 'failed') => void;
+  /** Whether a backup needs a log as it is. */
+  readonly isPostponed?: (log: CatalogLog) => boolean;
   /** Returns the offsets of a partition's tombstones that hide a value in another partition. */
   readonly findHiding?: (
     log: CatalogLog,
@@ -36,11 +38,12 @@ export function logCompaction(
   { nodeCompaction, features, store, logger }: LogCompactionComponents,
 ): Pick<ReplicatedLogComponents, 'compaction'> {
   if (nodeCompaction === undefined) return {};
-  const { onRun, findHiding } = nodeCompaction;
+  const { onRun, findHiding, isPostponed } = nodeCompaction;
   let confirmed: CatalogLog | undefined;
   return {
     compaction: {
       policy: () => compactionOf(described()),
+      isPostponed: () => isPostponed?.(described()) === true,
       // This node's copy may have ages that were raised long ago.
       isCurrent: async (policy) => {
         confirmed = (await readCurrentLog(store, described().id))?.log;

@@ -3,12 +3,10 @@ import {
   type KeyValue,
   KvError,
   type KvErrorCode,
-  type KvStore,
   type Page,
   type RangeOptions,
   type ReadOptions,
   type Store,
-  type StoreCopy,
   type Transaction,
   type TransactionResult,
   type WatchOptions,
@@ -20,7 +18,7 @@ import { WriteWindow } from './write-window.js';
 
 export interface SystemClientComponents {
   /** This node's member; `undefined` until it is open. */
-  readonly store: () => (Pick<Store, 'get' | 'range' | 'version' | 'watch'> & Pick<KvStore, 'copy'>) | undefined;
+  readonly store: () => Pick<Store, 'get' | 'range' | 'version' | 'watch'> | undefined;
   /** Whether that member is a follower whose disk is full. Default: never. */
   readonly isFullFollower?: () => boolean;
   readonly leader: SystemLeader & Pick<SystemPeer, 'get'>;
@@ -61,10 +59,6 @@ export class SystemClient implements SystemStore {
 
   range(options: RangeOptions = {}): Promise<Page> {
     return this.#read(() => requireOpen(this.#with.store()).range(options), options);
-  }
-
-  copy(options: ReadOptions = {}): Promise<StoreCopy> {
-    return this.#read(() => requireOpen(this.#with.store()).copy(options), options);
   }
 
   version(): symbol | undefined {

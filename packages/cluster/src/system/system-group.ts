@@ -1,6 +1,6 @@
 import type { Handlers } from '@commitlog/api';
 import type { peerV1, systemV1 } from '@commitlog/api/peer';
-import { KvStorage, KvStore, type KvStoreComponents, type KvStoreSettings } from '@commitlog/kv';
+import { KvStorage, KvStore, type KvStoreComponents, type KvStoreSettings, type StoreCopy } from '@commitlog/kv';
 import { isJoint, memberId, nodeOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
 import type { Logger } from '@commitlog/runtime';
@@ -49,7 +49,7 @@ export interface SystemGroupComponents
  */
 export class SystemGroup {
   /** For all parts of this node that read or write the store. */
-  readonly store: SystemStore & Pick<KvStore, 'copy'>;
+  readonly store: SystemStore;
   /** For other nodes. */
   readonly service: Handlers<typeof systemV1.SystemServiceDefinition>;
   /** Complete only while this node leads the group. */
@@ -113,6 +113,13 @@ export class SystemGroup {
    */
   reportUse(logIds: readonly string[]): Promise<void> {
     return this.#leader.reportUse(logIds);
+  }
+
+  /** All keys at one instant during the call. @throws KvError */
+  async copy(signal: AbortSignal): Promise<StoreCopy> {
+    // After this linearizable read, the member is open and current.
+    await this.store.range({ limit: 1, signal });
+    return await this.#member!.copy({ consistency: 'serializable' });
   }
 
   /** Creates the member when the cluster needs it. */

@@ -1,5 +1,5 @@
 import { ApiError, type groupsV1, type Principal } from '@commitlog/api';
-import { anyAction, groupActions } from '@commitlog/broker';
+import { groupActions } from '@commitlog/broker';
 import { ownCopy } from '@commitlog/catalog';
 import type { SystemStore } from '@commitlog/cluster';
 import { pagesOf, revisionOf } from '@commitlog/cluster';
@@ -9,30 +9,28 @@ import type { GroupAccess } from '../logs/group-access.js';
 import type { IndexedLog, LogIndex } from '../logs/log-index.js';
 import type { LogPositions } from '../logs/log-positions.js';
 import { isPrefix, matcherOf, mayConsume } from '../logs/selections.js';
-import { isBacklog, subscribersOf } from '../logs/subscriptions.js';
 import { invalid, requireAnyGroupName, requireFrom, requireWish } from '../requests.js';
-import { reportedResults } from '../restore/restored-cursors.js';
 import type { FindGroup, Rounds } from '../rounds/rounds.js';
 import { emptyRoster } from '../state/classic-members.js';
 import type { Group } from '../state/group.js';
-import {
-  decodeGroup,
-  decodeRoster,
-  firstCursor,
-  groupKeys,
-  isRepeating,
-  parseGroupKey,
-  type StoredCursor,
-} from '../state/group-records.js';
+import { decodeGroup, decodeRoster, groupKeys, parseGroupKey } from '../state/group-records.js';
 import type { Roster } from '../state/kafka-protocol.js';
 import { cursorGrowth } from '../state/key-limits.js';
 import { leaseMs } from '../state/lease.js';
 import type { From } from '../state/member.js';
-import { storedBytesOf } from '../state/progress.js';
-import { sharesOf, wholeProgress } from '../state/shares.js';
-import { supersededIn } from '../state/superseded-letters.js';
 import { isResetNeeded, requireUnchanged, within } from './conditions.js';
 import { requireCursors } from './cursor-permissions.js';
+import {
+  type CursorOf,
+  cursorsOf,
+  describedCursor,
+  describedGroup,
+  reportedWholeProgress,
+  shownCursors,
+  sorted,
+  withinBytes,
+  withoutCursor,
+} from './described-cursors.js';
 import { describedKafkaMembers, kafkaOwnersOf } from './kafka-shares.js';
 import { statusesOf, withoutErrorTexts } from './log-statuses.js';
 import { unfinishedFrom } from './unfinished.js';
@@ -48,8 +46,6 @@ export interface GroupAdministrationComponents {
 
 /** Number of groups or logs in a response, by default and at most. */
 const page = { default: 100, max: 1000 };
-/** A response ends after this much metadata and progress, so that it fits into a message. */
-const metadataBytesMax = 2 ** 20;
 /** Number of logs that are asked for a position at the same time. */
 const askingMax = 64;
 /** How long a description waits for positions at most. */
@@ -57,12 +53,6 @@ const lagsMsMax = 30_000;
 
 /** How long a deletion waits at most, for example after the clock was set back. */
 const epochWaitMsMax = 5000;
-
-/** A log of a group, with the cursor that the group has in it. */
-interface CursorOf {
-  readonly log: IndexedLog;
-  readonly stored: StoredCursor | undefined;
-}
 
 type RosterSummary = Pick<Roster, 'phase' | 'protocolType' | 'assignor'>;
 
@@ -138,9 +128,6 @@ export class GroupAdministration {
     const { access, index, rounds } = this.#with;
     access.requireOnGroup(principal, groupActions.describe, group);
     await index.loaded();
-    // An administrator of the group also sees these names in the answer to a reset.
-    const mayKnow = (log: IndexedLog): boolean =>
-      access.has(principal, anyAction, log.name) || access.has(principal, ['admin'], group, 'group');
     const { record, members, owners, statuses, cursors } = await rounds.run({
       ...{ groups: [group], isCreating: false },
       change: (find, nowMs) => {
@@ -148,45 +135,26 @@ export class GroupAdministration {
         return () => {
           const alive = found.members(nowMs);
           const { roster } = found.kafka;
-          const waiting = this.#withoutCursor(found).filter(({ log, isWaiting }) => isWaiting && mayKnow(log));
           return {
             record: found.record,
             members: [...alive.map((member) => describedMember(member, nowMs)), ...describedKafkaMembers(roster)],
             statuses: statusesOf(found, index, nowMs),
             owners: ownersOf(found, index, nowMs),
-            cursors: sorted([
-              ...this.#cursorsOf(found),
-              ...waiting.map(({ log }) => ({ log, stored: firstCursor(found.record) })),
-            ]),
+            cursors: shownCursors(found, principal, this.#with),
           };
         };
       },
     });
-    const { createdMs, subscriptions = [], kafkaUsedMs } = record;
     const wanted = pageOf(limit);
     const rest = cursors.filter(({ log }) => log.name > after);
     const shown = withinBytes(rest.slice(0, wanted), includesProgress);
     const lags = await this.#lagsOf(omitsLag ? [] : shown, deadlineMs);
     return {
-      group: { group, members: members.length, logs: cursors.length, createTimeMs: BigInt(createdMs) },
-      members,
-      subscriptions: subscriptions.map((each) => ({ ...each, patterns: [...each.patterns] })),
-      ...(kafkaUsedMs !== undefined && { expires: true }),
+      ...describedGroup(group, record, { members, logs: cursors.length }),
       logs: shown.map(({ log, stored }) => ({
-        ...{ log: log.name, logId: log.id, ...reportedOwners(owners.get(log.id)) },
-        cursor: BigInt(stored!.cursor),
-        skipped: BigInt(stored!.skipped + stored!.skippedBefore),
-        resetEpoch: stored!.resetEpoch,
-        outputLog: stored!.outputLog,
-        ...reportedResults(stored!),
-        takesReplays: stored!.takesReplays === true,
-        replayEnds: Object.entries(stored!.replayEnds ?? {}).map(([lettersId, end]) => ({
-          lettersId,
-          endOffset: BigInt(end),
-        })),
-        ...reportedRepeats(stored!, this.#with.index),
+        ...describedCursor(log, stored!, index),
+        ...reportedOwners(owners.get(log.id)),
         ...(mayConsume(principal, log, this.#with) ? statuses.get(log.id) : withoutErrorTexts(statuses.get(log.id))),
-        metadata: stored!.metadata,
         ...(includesProgress && reportedWholeProgress(stored!)),
         ...lags.get(log.id),
       })),
@@ -217,7 +185,7 @@ export class GroupAdministration {
       change: (find) => {
         const group = named.length > 0 ? find(name) : requireGroup(find, name);
         return () => ({
-          known: group === undefined ? [] : [...this.#cursorsOf(group), ...this.#withoutCursor(group)],
+          known: group === undefined ? [] : [...cursorsOf(group, index), ...withoutCursor(group, this.#with)],
           deleted: [...(group?.cursors.keys() ?? [])].filter((log) => index.get(log) === undefined),
           isNew: group === undefined,
         });
@@ -278,7 +246,7 @@ export class GroupAdministration {
         signal?.throwIfAborted();
         const found = requireUnused(find, group, nowMs);
         requireUnchanged(found, unchangedSince);
-        const cursors = this.#cursorsOf(found);
+        const cursors = cursorsOf(found, index);
         requireCursors(principal, { group, cursors, advice: 'the deletion would remove this one' }, this.#with);
         if (within(only, cursors).length < cursors.length) {
           throw new ApiError('ABORTED', `group "${group}" has begun another log, so it was not deleted: try again`);
@@ -373,26 +341,6 @@ export class GroupAdministration {
   async #rosterOf(group: string): Promise<Roster> {
     const found = await this.#with.store.get(groupKeys.roster(group), ownCopy);
     return found === undefined ? emptyRoster : decodeRoster(found);
-  }
-
-  /** Without deleted logs, whose cursors are kept until their data is deleted. */
-  #cursorsOf(group: Group): readonly CursorOf[] {
-    return sorted(
-      [...group.cursors].flatMap(([id, stored]) => {
-        const log = this.#with.index.get(id);
-        return log === undefined ? [] : [{ log, stored }];
-      }),
-    );
-  }
-
-  /** The logs that match the group's subscriptions, and that no member has got yet. */
-  #withoutCursor(group: Group): readonly (CursorOf & { readonly isWaiting: boolean })[] {
-    const { index, access } = this.#with;
-    const find = subscribersOf(group.record.subscriptions ?? [], { index, access });
-    return [...index.all()].flatMap((log) => {
-      const subscribers = group.cursors.has(log.id) ? [] : find(log);
-      return subscribers.length === 0 ? [] : { log, stored: undefined, isWaiting: isBacklog(log, group, subscribers) };
-    });
   }
 
   /** @throws ApiError `LOG_NOT_FOUND` */
@@ -506,39 +454,7 @@ function inTurn<T>(turns: TaskLimit, signal: AbortSignal, ask: () => Promise<T>)
   });
 }
 
-function reportedWholeProgress(stored: StoredCursor): Pick<groupsV1.GroupLog, 'progress'> {
-  const { format = '', data, counts = [] } = wholeProgress(stored) ?? {};
-  return data === undefined ? {} : { progress: { format, data: Buffer.from(data, 'base64'), counts } };
-}
-
-function withinBytes(cursors: readonly CursorOf[], includesProgress: boolean): readonly CursorOf[] {
-  let bytes = 0;
-  return cursors.filter(({ stored }) => {
-    bytes += Buffer.byteLength(stored?.metadata ?? '');
-    if (includesProgress) for (const { progress } of sharesOf(stored!)) bytes += storedBytesOf(progress);
-    return bytes <= metadataBytesMax;
-  });
-}
-
 /** The number of entries in a response to a request with this `limit`. */
 export function pageOf(limit: number): number {
   return limit === 0 ? page.default : Math.min(limit, page.max);
-}
-
-/** By the names of the logs. */
-export function sorted<Item extends { readonly log: IndexedLog }>(items: readonly Item[]): Item[] {
-  return [...items].sort((one, other) => (one.log.name < other.log.name ? -1 : 1));
-}
-
-/** A backup stores these, so that a restore neither skips records nor revives their letters. */
-function reportedRepeats(stored: StoredCursor, index: LogIndex): Pick<groupsV1.GroupLog, 'isRepeating' | 'superseded'> {
-  const letters = index.get(stored.superseded?.id ?? '');
-  const superseded = letters && {
-    ...{ lettersId: letters.id, recovery: letters.recovery ?? '' },
-    ranges: supersededIn(letters, stored.superseded).map(([first, next]) => ({
-      firstOffset: BigInt(first),
-      nextOffset: BigInt(next),
-    })),
-  };
-  return { ...(isRepeating(stored) && { isRepeating: true }), ...(superseded && { superseded }) };
 }

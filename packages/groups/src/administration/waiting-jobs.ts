@@ -6,7 +6,8 @@ import type { Job, StoredCursor } from '../state/group-records.js';
 import type { HeldReport } from '../state/member.js';
 import { decodedProgress } from '../state/progress.js';
 import { sharesOf } from '../state/shares.js';
-import { requireGroup, sorted } from './administration.js';
+import { requireGroup } from './administration.js';
+import { sorted } from './described-cursors.js';
 import { reportsOf } from './log-statuses.js';
 
 /** A log in which jobs of a group may wait. */

@@ -9,8 +9,8 @@ import {
 import type { LogPartition } from '@commitlog/catalog';
 import { decodeLog, isForksOnly, keys, ownCopy, partitionedNameOf, partitionNames, prefixes } from '@commitlog/catalog';
 import type { SystemStore } from '@commitlog/cluster';
-import { type KeyValue, KvError } from '@commitlog/kv';
-import { type Clock, type Logger, sleep, Wakeup } from '@commitlog/runtime';
+import { type KeyValue, KvError, type StoreCopy } from '@commitlog/kv';
+import { type Clock, type Logger, sleep, visitInTurns, Wakeup } from '@commitlog/runtime';
 import type { AwaitedLog } from '../state/ancestor-waits.js';
 import { partitionKey, type Topic } from '../state/kafka-holdings.js';
 
@@ -149,6 +149,13 @@ export class LogIndex {
   loaded(): Promise<void> {
     this.#loaded ??= new Promise((resolve) => void this.#follow(resolve));
     return this.#loaded;
+  }
+
+  /** Reads the logs from a copy of the store, instead of following the store. */
+  async read(copy: StoreCopy): Promise<void> {
+    await visitInTurns(copy.from(prefixes.logs), this.#with.clock, (entry) => {
+      this.#set(entry.key.slice(prefixes.logs.length), entry);
+    });
   }
 
   close(): void {

@@ -5,7 +5,7 @@ import { decodeId, type GroupOffsets, transactionKeys } from '../transactions/tr
 /** The commits that the store of a stopped node knows: at most the latest one of each id. */
 export interface StoredCommits {
   /** For a transaction that is still open in a copy of a log. */
-  readonly isCommitted: (transaction: Transaction) => boolean;
+  readonly isCommitted: (transaction: Pick<Transaction, 'id' | 'producerId' | 'number'>) => boolean;
   /** The cursors that these commits have yet to move, in the order in which a coordinator would. */
   readonly pending: readonly GroupOffsets[];
 }

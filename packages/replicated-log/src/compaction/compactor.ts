@@ -43,6 +43,8 @@ export interface CompactionComponents {
   readonly policy: () => CompactionPolicy | undefined;
   /** Asked before a run, because a member may have an outdated policy. A rejection is a failure. */
   readonly isCurrent: (policy: CompactionPolicy) => Promise<boolean>;
+  /** While this is true, only a shortage of space begins a run. Requests wait. Default: false. */
+  readonly isPostponed?: () => boolean;
   /** Asked after `isCurrent`. Returns a search if tombstones may hide values in other logs. */
   readonly tombstoneSearch?: () => TombstoneSearch | undefined;
   /** Not called for a run that another leader, a trim or a new policy has interrupted. */
@@ -241,6 +243,10 @@ export class Compactor implements Reliever {
     return !this.#isCompactedThrough(this.#requested) && this.#schedule.isPossible(this.#with.state.stableEnd);
   }
 
+  get #isPostponed(): boolean {
+    return this.#with.node?.isPostponed?.() === true;
+  }
+
   get #isEmpty(): boolean {
     const { firstOffset, applied } = this.#with.state;
     return firstOffset === applied.nextOffset;
@@ -254,6 +260,7 @@ export class Compactor implements Reliever {
     // Only a request may call for another run before the present one has ended.
     if (!this.#mayRun || (this.#job.isActive && !this.#isRequested)) return undefined;
     this.#grownBytes = 0;
+    if (this.#isPostponed && this.#schedule.urgent() === undefined) return undefined;
     // The pause after a failure is over.
     if (isRegular && this.#job.failure !== undefined) this.#schedule.forget();
     const isDue = this.#isRequested || (this.#schedule.urgent() ?? (await this.#schedule.regular())) !== undefined;
@@ -310,7 +317,8 @@ export class Compactor implements Reliever {
       throw new Error('an entry of the previous compaction is not committed yet: check the other replicas');
     }
     // The log may have waited long for its turn, so the occasion is chosen only now.
-    const occasion = this.#isRequested ? this.#schedule.requested() : (this.#schedule.urgent() ?? regular);
+    const due = this.#isRequested ? this.#schedule.requested() : (this.#schedule.urgent() ?? regular);
+    const occasion = this.#isPostponed ? this.#schedule.urgent() : due;
     if (occasion === undefined || !this.#schedule.isPossible(occasion.boundary)) throw new Interrupted();
     if (occasion !== regular) this.#schedule.seen();
     const search = node.tombstoneSearch?.();

@@ -3,6 +3,7 @@
 
 /* eslint-disable */
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
+import { DescribeGroupResponse } from "./groups.js";
 import { BlockingTransaction, Growth } from "./log.js";
 
 /** State of a log. */
@@ -803,6 +804,64 @@ export interface FinishRestoreRequest {
 }
 
 export interface FinishRestoreResponse {
+}
+
+export interface TakeCutRequest {
+  /** Only this log or partitioned log, and no groups. Empty: all. */
+  name: string;
+}
+
+/** A part of a cut. Together, the responses have each log once. */
+export interface TakeCutResponse {
+  /** For KeepCut. Keep it secret. */
+  cutId: string;
+  /** Includes the deleted logs that forks still read. */
+  logs: CutLog[];
+  partitioned: PartitionedLogDescription[];
+  /** Without members, lag and status. A group with many logs has several entries. */
+  groups: DescribeGroupResponse[];
+  /** Whether the cluster has logs or groups that the caller may not see. */
+  hasHiddenLogs: boolean;
+  hasHiddenGroups: boolean;
+}
+
+export interface CutLog {
+  log:
+    | LogDescription
+    | undefined;
+  /**
+   * Absent if the caller may not consume the log, if it had no leader, or if it changed during
+   * each attempt.
+   */
+  end?: CutEnd | undefined;
+}
+
+/** A log at the instant of a cut. */
+export interface CutEnd {
+  startOffset: bigint;
+  endOffset: bigint;
+  /** The first record of a transaction that the log still had open, or else `end_offset`. */
+  stableEndOffset: bigint;
+  isClosed: boolean;
+  /** The open transactions that had not committed. */
+  undecided: UndecidedTransaction[];
+  /** Two cuts of a log have the same version only if it has the same records in both. */
+  version: string;
+}
+
+/** It has all batches of its producer from `first_offset` to the end of the cut. */
+export interface UndecidedTransaction {
+  producerId: bigint;
+  firstOffset: bigint;
+}
+
+export interface KeepCutRequest {
+  cutId: string;
+  /** The compacted logs that are still to be copied. */
+  logIds: string[];
+}
+
+export interface KeepCutResponse {
 }
 
 export interface SetQuotaRequest {
@@ -7069,6 +7128,560 @@ export const FinishRestoreResponse: MessageFns<FinishRestoreResponse> = {
   },
 };
 
+function createBaseTakeCutRequest(): TakeCutRequest {
+  return { name: "" };
+}
+
+export const TakeCutRequest: MessageFns<TakeCutRequest> = {
+  encode(message: TakeCutRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TakeCutRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTakeCutRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<TakeCutRequest>, I>>(base?: I): TakeCutRequest {
+    return TakeCutRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<TakeCutRequest>, I>>(object: I): TakeCutRequest {
+    const message = createBaseTakeCutRequest();
+    message.name = object.name ?? "";
+    return message;
+  },
+};
+
+function createBaseTakeCutResponse(): TakeCutResponse {
+  return { cutId: "", logs: [], partitioned: [], groups: [], hasHiddenLogs: false, hasHiddenGroups: false };
+}
+
+export const TakeCutResponse: MessageFns<TakeCutResponse> = {
+  encode(message: TakeCutResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.cutId !== "") {
+      writer.uint32(10).string(message.cutId);
+    }
+    for (const v of message.logs) {
+      CutLog.encode(v!, writer.uint32(18).fork()).join();
+    }
+    for (const v of message.partitioned) {
+      PartitionedLogDescription.encode(v!, writer.uint32(26).fork()).join();
+    }
+    for (const v of message.groups) {
+      DescribeGroupResponse.encode(v!, writer.uint32(34).fork()).join();
+    }
+    if (message.hasHiddenLogs !== false) {
+      writer.uint32(40).bool(message.hasHiddenLogs);
+    }
+    if (message.hasHiddenGroups !== false) {
+      writer.uint32(48).bool(message.hasHiddenGroups);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TakeCutResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTakeCutResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.cutId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.logs.push(CutLog.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.partitioned.push(PartitionedLogDescription.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.groups.push(DescribeGroupResponse.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.hasHiddenLogs = reader.bool();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.hasHiddenGroups = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<TakeCutResponse>, I>>(base?: I): TakeCutResponse {
+    return TakeCutResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<TakeCutResponse>, I>>(object: I): TakeCutResponse {
+    const message = createBaseTakeCutResponse();
+    message.cutId = object.cutId ?? "";
+    message.logs = object.logs?.map((e) => CutLog.fromPartial(e)) || [];
+    message.partitioned = object.partitioned?.map((e) => PartitionedLogDescription.fromPartial(e)) || [];
+    message.groups = object.groups?.map((e) => DescribeGroupResponse.fromPartial(e)) || [];
+    message.hasHiddenLogs = object.hasHiddenLogs ?? false;
+    message.hasHiddenGroups = object.hasHiddenGroups ?? false;
+    return message;
+  },
+};
+
+function createBaseCutLog(): CutLog {
+  return { log: undefined, end: undefined };
+}
+
+export const CutLog: MessageFns<CutLog> = {
+  encode(message: CutLog, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.log !== undefined) {
+      LogDescription.encode(message.log, writer.uint32(10).fork()).join();
+    }
+    if (message.end !== undefined) {
+      CutEnd.encode(message.end, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CutLog {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCutLog();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.log = LogDescription.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.end = CutEnd.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<CutLog>, I>>(base?: I): CutLog {
+    return CutLog.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<CutLog>, I>>(object: I): CutLog {
+    const message = createBaseCutLog();
+    message.log = (object.log !== undefined && object.log !== null)
+      ? LogDescription.fromPartial(object.log)
+      : undefined;
+    message.end = (object.end !== undefined && object.end !== null) ? CutEnd.fromPartial(object.end) : undefined;
+    return message;
+  },
+};
+
+function createBaseCutEnd(): CutEnd {
+  return { startOffset: 0n, endOffset: 0n, stableEndOffset: 0n, isClosed: false, undecided: [], version: "" };
+}
+
+export const CutEnd: MessageFns<CutEnd> = {
+  encode(message: CutEnd, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.startOffset !== 0n) {
+      if (BigInt.asUintN(64, message.startOffset) !== message.startOffset) {
+        throw new globalThis.Error("value provided for field message.startOffset of type uint64 too large");
+      }
+      writer.uint32(8).uint64(message.startOffset);
+    }
+    if (message.endOffset !== 0n) {
+      if (BigInt.asUintN(64, message.endOffset) !== message.endOffset) {
+        throw new globalThis.Error("value provided for field message.endOffset of type uint64 too large");
+      }
+      writer.uint32(16).uint64(message.endOffset);
+    }
+    if (message.stableEndOffset !== 0n) {
+      if (BigInt.asUintN(64, message.stableEndOffset) !== message.stableEndOffset) {
+        throw new globalThis.Error("value provided for field message.stableEndOffset of type uint64 too large");
+      }
+      writer.uint32(24).uint64(message.stableEndOffset);
+    }
+    if (message.isClosed !== false) {
+      writer.uint32(32).bool(message.isClosed);
+    }
+    for (const v of message.undecided) {
+      UndecidedTransaction.encode(v!, writer.uint32(42).fork()).join();
+    }
+    if (message.version !== "") {
+      writer.uint32(50).string(message.version);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CutEnd {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCutEnd();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.startOffset = reader.uint64() as bigint;
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.endOffset = reader.uint64() as bigint;
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.stableEndOffset = reader.uint64() as bigint;
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.isClosed = reader.bool();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.undecided.push(UndecidedTransaction.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.version = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<CutEnd>, I>>(base?: I): CutEnd {
+    return CutEnd.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<CutEnd>, I>>(object: I): CutEnd {
+    const message = createBaseCutEnd();
+    message.startOffset = (object.startOffset !== undefined && object.startOffset !== null)
+      ? BigInt(object.startOffset)
+      : 0n;
+    message.endOffset = (object.endOffset !== undefined && object.endOffset !== null) ? BigInt(object.endOffset) : 0n;
+    message.stableEndOffset = (object.stableEndOffset !== undefined && object.stableEndOffset !== null)
+      ? BigInt(object.stableEndOffset)
+      : 0n;
+    message.isClosed = object.isClosed ?? false;
+    message.undecided = object.undecided?.map((e) => UndecidedTransaction.fromPartial(e)) || [];
+    message.version = object.version ?? "";
+    return message;
+  },
+};
+
+function createBaseUndecidedTransaction(): UndecidedTransaction {
+  return { producerId: 0n, firstOffset: 0n };
+}
+
+export const UndecidedTransaction: MessageFns<UndecidedTransaction> = {
+  encode(message: UndecidedTransaction, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.producerId !== 0n) {
+      if (BigInt.asUintN(64, message.producerId) !== message.producerId) {
+        throw new globalThis.Error("value provided for field message.producerId of type uint64 too large");
+      }
+      writer.uint32(8).uint64(message.producerId);
+    }
+    if (message.firstOffset !== 0n) {
+      if (BigInt.asUintN(64, message.firstOffset) !== message.firstOffset) {
+        throw new globalThis.Error("value provided for field message.firstOffset of type uint64 too large");
+      }
+      writer.uint32(16).uint64(message.firstOffset);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): UndecidedTransaction {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseUndecidedTransaction();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.producerId = reader.uint64() as bigint;
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.firstOffset = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<UndecidedTransaction>, I>>(base?: I): UndecidedTransaction {
+    return UndecidedTransaction.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<UndecidedTransaction>, I>>(object: I): UndecidedTransaction {
+    const message = createBaseUndecidedTransaction();
+    message.producerId = (object.producerId !== undefined && object.producerId !== null)
+      ? BigInt(object.producerId)
+      : 0n;
+    message.firstOffset = (object.firstOffset !== undefined && object.firstOffset !== null)
+      ? BigInt(object.firstOffset)
+      : 0n;
+    return message;
+  },
+};
+
+function createBaseKeepCutRequest(): KeepCutRequest {
+  return { cutId: "", logIds: [] };
+}
+
+export const KeepCutRequest: MessageFns<KeepCutRequest> = {
+  encode(message: KeepCutRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.cutId !== "") {
+      writer.uint32(10).string(message.cutId);
+    }
+    for (const v of message.logIds) {
+      writer.uint32(18).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): KeepCutRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseKeepCutRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.cutId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.logIds.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<KeepCutRequest>, I>>(base?: I): KeepCutRequest {
+    return KeepCutRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<KeepCutRequest>, I>>(object: I): KeepCutRequest {
+    const message = createBaseKeepCutRequest();
+    message.cutId = object.cutId ?? "";
+    message.logIds = object.logIds?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseKeepCutResponse(): KeepCutResponse {
+  return {};
+}
+
+export const KeepCutResponse: MessageFns<KeepCutResponse> = {
+  encode(_: KeepCutResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): KeepCutResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseKeepCutResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<KeepCutResponse>, I>>(base?: I): KeepCutResponse {
+    return KeepCutResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<KeepCutResponse>, I>>(_: I): KeepCutResponse {
+    const message = createBaseKeepCutResponse();
+    return message;
+  },
+};
+
 function createBaseSetQuotaRequest(): SetQuotaRequest {
   return { kind: "", name: "", limit: 0n };
 }
@@ -7951,6 +8564,36 @@ export const LogsDefinition = {
       requestType: FinishRestoreRequest as typeof FinishRestoreRequest,
       requestStream: false,
       responseType: FinishRestoreResponse as typeof FinishRestoreResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
+    /**
+     * Describes the logs and consumer groups that the caller may see, as they were at one instant.
+     * Appends to the logs that it may consume pause meanwhile, and their compaction waits for a
+     * minute. Returns FAILED_PRECONDITION until the upgrade to this release is final.
+     */
+    takeCut: {
+      name: "TakeCut",
+      requestType: TakeCutRequest as typeof TakeCutRequest,
+      requestStream: false,
+      responseType: TakeCutResponse as typeof TakeCutResponse,
+      responseStream: true,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
+    /** Makes the compaction of some logs of a cut wait for another minute, and frees the others. */
+    keepCut: {
+      name: "KeepCut",
+      requestType: KeepCutRequest as typeof KeepCutRequest,
+      requestStream: false,
+      responseType: KeepCutResponse as typeof KeepCutResponse,
       responseStream: false,
       options: {
         _unknownFields: {

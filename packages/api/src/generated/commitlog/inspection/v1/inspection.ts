@@ -194,6 +194,67 @@ export interface SubjectPause {
   pauseMs: number;
 }
 
+export interface BeginCutRequest {
+  cutId: string;
+  hasAll: boolean;
+  /** Without `has_all`, the names of the logs. */
+  logs: string[];
+}
+
+export interface BeginCutResponse {
+}
+
+export interface HoldAppendsRequest {
+  cutId: string;
+  attempt: number;
+  /** The pause ends by itself after this time. */
+  holdMs: number;
+}
+
+export interface HoldAppendsResponse {
+}
+
+export interface ReleaseAppendsRequest {
+  cutId: string;
+  attempt: number;
+}
+
+/** The logs of one Raft group. A group with many logs has several responses. */
+export interface ReleaseAppendsResponse {
+  /** The id of the carrier, or of the log that has the group to itself. */
+  ownerId: string;
+  /** The logs that are the same as at the start of the pause. Empty small logs may be absent. */
+  logs: HeldLog[];
+  /** The ids of the other logs. */
+  changed: string[];
+}
+
+export interface HeldLog {
+  logId: string;
+  startOffset: number;
+  endOffset: number;
+  isClosed: boolean;
+  /** Those with records, the earliest first. */
+  open: HeldTransaction[];
+  /** As in `log.v1.CutEnd`. */
+  version: string;
+}
+
+export interface HeldTransaction {
+  id: string;
+  producerId: number;
+  number: number;
+  firstOffset: number;
+}
+
+export interface KeepCutRequest {
+  cutId: string;
+  logIds: string[];
+}
+
+export interface KeepCutResponse {
+}
+
 function createBaseGetChecksumsRequest(): GetChecksumsRequest {
   return { logId: "", startOffset: 0, endOffset: 0, bytesMax: 0 };
 }
@@ -2007,6 +2068,712 @@ export const SubjectPause: MessageFns<SubjectPause> = {
   },
 };
 
+function createBaseBeginCutRequest(): BeginCutRequest {
+  return { cutId: "", hasAll: false, logs: [] };
+}
+
+export const BeginCutRequest: MessageFns<BeginCutRequest> = {
+  encode(message: BeginCutRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.cutId !== "") {
+      writer.uint32(10).string(message.cutId);
+    }
+    if (message.hasAll !== false) {
+      writer.uint32(16).bool(message.hasAll);
+    }
+    for (const v of message.logs) {
+      writer.uint32(26).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): BeginCutRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseBeginCutRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.cutId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.hasAll = reader.bool();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.logs.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<BeginCutRequest>, I>>(base?: I): BeginCutRequest {
+    return BeginCutRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<BeginCutRequest>, I>>(object: I): BeginCutRequest {
+    const message = createBaseBeginCutRequest();
+    message.cutId = object.cutId ?? "";
+    message.hasAll = object.hasAll ?? false;
+    message.logs = object.logs?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseBeginCutResponse(): BeginCutResponse {
+  return {};
+}
+
+export const BeginCutResponse: MessageFns<BeginCutResponse> = {
+  encode(_: BeginCutResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): BeginCutResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseBeginCutResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<BeginCutResponse>, I>>(base?: I): BeginCutResponse {
+    return BeginCutResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<BeginCutResponse>, I>>(_: I): BeginCutResponse {
+    const message = createBaseBeginCutResponse();
+    return message;
+  },
+};
+
+function createBaseHoldAppendsRequest(): HoldAppendsRequest {
+  return { cutId: "", attempt: 0, holdMs: 0 };
+}
+
+export const HoldAppendsRequest: MessageFns<HoldAppendsRequest> = {
+  encode(message: HoldAppendsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.cutId !== "") {
+      writer.uint32(10).string(message.cutId);
+    }
+    if (message.attempt !== 0) {
+      writer.uint32(16).uint32(message.attempt);
+    }
+    if (message.holdMs !== 0) {
+      writer.uint32(24).uint32(message.holdMs);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): HoldAppendsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseHoldAppendsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.cutId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.attempt = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.holdMs = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<HoldAppendsRequest>, I>>(base?: I): HoldAppendsRequest {
+    return HoldAppendsRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<HoldAppendsRequest>, I>>(object: I): HoldAppendsRequest {
+    const message = createBaseHoldAppendsRequest();
+    message.cutId = object.cutId ?? "";
+    message.attempt = object.attempt ?? 0;
+    message.holdMs = object.holdMs ?? 0;
+    return message;
+  },
+};
+
+function createBaseHoldAppendsResponse(): HoldAppendsResponse {
+  return {};
+}
+
+export const HoldAppendsResponse: MessageFns<HoldAppendsResponse> = {
+  encode(_: HoldAppendsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): HoldAppendsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseHoldAppendsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<HoldAppendsResponse>, I>>(base?: I): HoldAppendsResponse {
+    return HoldAppendsResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<HoldAppendsResponse>, I>>(_: I): HoldAppendsResponse {
+    const message = createBaseHoldAppendsResponse();
+    return message;
+  },
+};
+
+function createBaseReleaseAppendsRequest(): ReleaseAppendsRequest {
+  return { cutId: "", attempt: 0 };
+}
+
+export const ReleaseAppendsRequest: MessageFns<ReleaseAppendsRequest> = {
+  encode(message: ReleaseAppendsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.cutId !== "") {
+      writer.uint32(10).string(message.cutId);
+    }
+    if (message.attempt !== 0) {
+      writer.uint32(16).uint32(message.attempt);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReleaseAppendsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReleaseAppendsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.cutId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.attempt = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ReleaseAppendsRequest>, I>>(base?: I): ReleaseAppendsRequest {
+    return ReleaseAppendsRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ReleaseAppendsRequest>, I>>(object: I): ReleaseAppendsRequest {
+    const message = createBaseReleaseAppendsRequest();
+    message.cutId = object.cutId ?? "";
+    message.attempt = object.attempt ?? 0;
+    return message;
+  },
+};
+
+function createBaseReleaseAppendsResponse(): ReleaseAppendsResponse {
+  return { ownerId: "", logs: [], changed: [] };
+}
+
+export const ReleaseAppendsResponse: MessageFns<ReleaseAppendsResponse> = {
+  encode(message: ReleaseAppendsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.ownerId !== "") {
+      writer.uint32(10).string(message.ownerId);
+    }
+    for (const v of message.logs) {
+      HeldLog.encode(v!, writer.uint32(18).fork()).join();
+    }
+    for (const v of message.changed) {
+      writer.uint32(26).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReleaseAppendsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReleaseAppendsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.ownerId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.logs.push(HeldLog.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.changed.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ReleaseAppendsResponse>, I>>(base?: I): ReleaseAppendsResponse {
+    return ReleaseAppendsResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ReleaseAppendsResponse>, I>>(object: I): ReleaseAppendsResponse {
+    const message = createBaseReleaseAppendsResponse();
+    message.ownerId = object.ownerId ?? "";
+    message.logs = object.logs?.map((e) => HeldLog.fromPartial(e)) || [];
+    message.changed = object.changed?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseHeldLog(): HeldLog {
+  return { logId: "", startOffset: 0, endOffset: 0, isClosed: false, open: [], version: "" };
+}
+
+export const HeldLog: MessageFns<HeldLog> = {
+  encode(message: HeldLog, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.logId !== "") {
+      writer.uint32(10).string(message.logId);
+    }
+    if (message.startOffset !== 0) {
+      writer.uint32(16).uint64(message.startOffset);
+    }
+    if (message.endOffset !== 0) {
+      writer.uint32(24).uint64(message.endOffset);
+    }
+    if (message.isClosed !== false) {
+      writer.uint32(32).bool(message.isClosed);
+    }
+    for (const v of message.open) {
+      HeldTransaction.encode(v!, writer.uint32(42).fork()).join();
+    }
+    if (message.version !== "") {
+      writer.uint32(50).string(message.version);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): HeldLog {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseHeldLog();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.startOffset = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.endOffset = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.isClosed = reader.bool();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.open.push(HeldTransaction.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.version = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<HeldLog>, I>>(base?: I): HeldLog {
+    return HeldLog.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<HeldLog>, I>>(object: I): HeldLog {
+    const message = createBaseHeldLog();
+    message.logId = object.logId ?? "";
+    message.startOffset = object.startOffset ?? 0;
+    message.endOffset = object.endOffset ?? 0;
+    message.isClosed = object.isClosed ?? false;
+    message.open = object.open?.map((e) => HeldTransaction.fromPartial(e)) || [];
+    message.version = object.version ?? "";
+    return message;
+  },
+};
+
+function createBaseHeldTransaction(): HeldTransaction {
+  return { id: "", producerId: 0, number: 0, firstOffset: 0 };
+}
+
+export const HeldTransaction: MessageFns<HeldTransaction> = {
+  encode(message: HeldTransaction, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.id !== "") {
+      writer.uint32(10).string(message.id);
+    }
+    if (message.producerId !== 0) {
+      writer.uint32(16).uint64(message.producerId);
+    }
+    if (message.number !== 0) {
+      writer.uint32(24).uint64(message.number);
+    }
+    if (message.firstOffset !== 0) {
+      writer.uint32(32).uint64(message.firstOffset);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): HeldTransaction {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseHeldTransaction();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.id = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.producerId = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.number = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.firstOffset = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<HeldTransaction>, I>>(base?: I): HeldTransaction {
+    return HeldTransaction.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<HeldTransaction>, I>>(object: I): HeldTransaction {
+    const message = createBaseHeldTransaction();
+    message.id = object.id ?? "";
+    message.producerId = object.producerId ?? 0;
+    message.number = object.number ?? 0;
+    message.firstOffset = object.firstOffset ?? 0;
+    return message;
+  },
+};
+
+function createBaseKeepCutRequest(): KeepCutRequest {
+  return { cutId: "", logIds: [] };
+}
+
+export const KeepCutRequest: MessageFns<KeepCutRequest> = {
+  encode(message: KeepCutRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.cutId !== "") {
+      writer.uint32(10).string(message.cutId);
+    }
+    for (const v of message.logIds) {
+      writer.uint32(18).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): KeepCutRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseKeepCutRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.cutId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.logIds.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<KeepCutRequest>, I>>(base?: I): KeepCutRequest {
+    return KeepCutRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<KeepCutRequest>, I>>(object: I): KeepCutRequest {
+    const message = createBaseKeepCutRequest();
+    message.cutId = object.cutId ?? "";
+    message.logIds = object.logIds?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseKeepCutResponse(): KeepCutResponse {
+  return {};
+}
+
+export const KeepCutResponse: MessageFns<KeepCutResponse> = {
+  encode(_: KeepCutResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): KeepCutResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseKeepCutResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<KeepCutResponse>, I>>(base?: I): KeepCutResponse {
+    return KeepCutResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<KeepCutResponse>, I>>(_: I): KeepCutResponse {
+    const message = createBaseKeepCutResponse();
+    return message;
+  },
+};
+
 export type InspectionServiceDefinition = typeof InspectionServiceDefinition;
 export const InspectionServiceDefinition = {
   name: "InspectionService",
@@ -2084,6 +2851,42 @@ export const InspectionServiceDefinition = {
       requestType: CheckArchiveRequest as typeof CheckArchiveRequest,
       requestStream: false,
       responseType: CheckArchiveResponse as typeof CheckArchiveResponse,
+      responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
+    },
+    /** Tells this node which logs a cut concerns. Their compaction waits for a minute. */
+    beginCut: {
+      name: "BeginCut",
+      requestType: BeginCutRequest as typeof BeginCutRequest,
+      requestStream: false,
+      responseType: BeginCutResponse as typeof BeginCutResponse,
+      responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
+    },
+    /** Pauses the appends to the logs of a cut, and notes the ends of the logs that it leads. */
+    holdAppends: {
+      name: "HoldAppends",
+      requestType: HoldAppendsRequest as typeof HoldAppendsRequest,
+      requestStream: false,
+      responseType: HoldAppendsResponse as typeof HoldAppendsResponse,
+      responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
+    },
+    /** Ends that pause. Returns the Raft groups that this node has led all the time. */
+    releaseAppends: {
+      name: "ReleaseAppends",
+      requestType: ReleaseAppendsRequest as typeof ReleaseAppendsRequest,
+      requestStream: false,
+      responseType: ReleaseAppendsResponse as typeof ReleaseAppendsResponse,
+      responseStream: true,
+      options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
+    },
+    /** As `log.v1.Logs.KeepCut`, for this node. */
+    keepCut: {
+      name: "KeepCut",
+      requestType: KeepCutRequest as typeof KeepCutRequest,
+      requestStream: false,
+      responseType: KeepCutResponse as typeof KeepCutResponse,
       responseStream: false,
       options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
     },
