@@ -9,6 +9,9 @@ type LaterSettings = Pick<
   'contentType' | 'ttlMs' | 'expireTimeMs' | 'fork' | 'deleteTimeMs' | 'deadLettersOf' | 'partition'
 >;
 
+/** The offsets of a batch. */
+export type BatchRange = readonly [first: number, next: number];
+
 /** A log in the backup of a cluster. */
 export interface BackedUpLog
   extends Pick<LogDescription, 'name' | 'id' | 'retention' | 'compaction' | 'archive' | 'kafka' | 'createTimeMs'>,
@@ -35,6 +38,12 @@ export interface BackedUpLog
   readonly hasBlanks?: boolean;
   /** Whether transactions wrote to the log around the time of the run. */
   readonly hasTransactions?: boolean;
+  /** The batches of the transactions that were undecided at the cut. A restore blanks them. */
+  readonly undecided?: readonly BatchRange[];
+  /** Whether any point has had such batches in this copy. A log restored from there lacks them. */
+  readonly hadUndecided?: boolean;
+  /** The version of the log at the cut, and the number of records in its copy, if that is sound. */
+  readonly copied?: { readonly version: string; readonly records: number };
   /** Whether the run could not read the log to its end. */
   readonly isOutdated?: boolean;
   /** Whether the records have left the backup since. Only in earlier restore points. */
@@ -87,7 +96,9 @@ export interface BackedUpGroup {
 
 /** What a run has found in the cluster: a restore point. */
 export interface BackupContents {
-  /** When the run ended. Absent if stored by an earlier release. */
+  /** Whether all its logs and groups are the cluster at one instant. */
+  readonly isCut?: boolean | undefined;
+  /** That instant, or else when the run ended. Absent if stored by an earlier release. */
   readonly timeMs?: number | undefined;
   /** Since this time, every run has kept its predecessor as a point. */
   readonly pointsSinceMs?: number | undefined;
@@ -127,12 +138,13 @@ export function parseContents(text: string, path: string): BackupContents {
       throw new SyntaxError('its checksum does not match (if you have edited the file, remove the field "checksum")');
     }
     const { version: found, clusterId, logs, deletedLogs = [], groups, partitioned, only } = stored;
-    if (![1, 2, 3, 4].includes(found)) throw new TypeError(`expected version 1 to 4, found ${String(found)}`);
+    if (![1, 2, 3, 4, 5].includes(found)) throw new TypeError(`expected version 1 to 5, found ${String(found)}`);
     for (const [name, list] of Object.entries({ logs, deletedLogs, groups, partitioned: partitioned ?? [] })) {
       if (!Array.isArray(list)) throw new TypeError(`expected a list "${name}"`);
     }
-    const { timeMs, pointsSinceMs, isIncomplete } = stored;
+    const { isCut, timeMs, pointsSinceMs, isIncomplete } = stored;
     return {
+      isCut,
       timeMs,
       pointsSinceMs,
       isIncomplete,
@@ -150,9 +162,10 @@ export function parseContents(text: string, path: string): BackupContents {
 
 /** The list as it is stored, with its version and checksum. */
 export function storedContents(contents: BackupContents): StoredContents {
-  const { timeMs, pointsSinceMs, isIncomplete, clusterId, logs, groups, partitioned, only } = contents;
+  const { isCut, timeMs, pointsSinceMs, isIncomplete, clusterId, logs, groups, partitioned, only } = contents;
   const stored: StoredContents = {
-    version: logs.reduce((highest, log) => Math.max(highest, versionFor(log)), 1),
+    version: logs.reduce((highest, log) => Math.max(highest, versionFor(log)), isCut ? 5 : 1),
+    isCut,
     timeMs,
     pointsSinceMs,
     isIncomplete,
@@ -214,8 +227,9 @@ export function ownStartOf({ fork }: Pick<BackedUpLog, 'fork'>): number {
   return fork?.offset ?? 0;
 }
 
-/** A reader refuses an unknown version, because it would drop settings or not find names. */
-function versionFor({ name, partition, compaction, kafka, unreadable, hasBlanks }: BackedUpLog): number {
+/** A reader refuses an unknown version, because it would drop settings, or restore wrong records. */
+function versionFor({ name, partition, compaction, kafka, unreadable, hasBlanks, hadUndecided }: BackedUpLog): number {
+  if (hadUndecided) return 5;
   if (unreadable !== undefined || hasBlanks) return 4;
   if (hasHyphenPart(name) || partition?.earlierPartitions !== undefined) return 3;
   const isClassic =

@@ -92,13 +92,9 @@ it('completes a run during which a log grows and is then deleted', async () => {
   await backUp(place, client);
 
   const open = Reflect.get(DirectoryChange.prototype, 'open');
-  const opened: string[] = [];
-  let erasing: Promise<void> | undefined;
-  vi.spyOn(DirectoryChange.prototype, 'open').mockImplementation(async function (this: DirectoryChange, ...args) {
-    if (opened.length === 0) await client.logs.change('orders', { partitions: 2 });
-    if (opened.includes(args[0])) erasing ??= erase('orders');
-    opened.push(args[0]);
-    await erasing;
+  vi.spyOn(DirectoryChange.prototype, 'open').mockImplementationOnce(async function (this: DirectoryChange, ...args) {
+    await client.logs.change('orders', { partitions: 2 });
+    await erase('orders');
     return await open.apply(this, args);
   });
   expect(await backUp(place, client)).toMatchObject({ vanished: ['orders'], failures: [], isIncomplete: false });
@@ -135,9 +131,11 @@ it('warns of a gap if a log is trimmed just before a run reads its new records',
   expect(`${Buffer.from((await client.log('orders').get(2)).value)}`).toBe('kept');
 });
 
+const denial = new CommitlogError('PERMISSION_DENIED', 'no rule');
 const denied = {
+  get: () => Promise.reject(denial),
   read() {
-    throw new CommitlogError('PERMISSION_DENIED', 'no rule');
+    throw denial;
   },
   close() {},
 };
@@ -173,48 +171,4 @@ it('holds a cursor back only in a restore that includes the log that failed', as
   await erase('orders');
   await restoreLog(place, client, { name: 'orders' });
   expect(await cursorIn('orders')).toBe(1);
-});
-
-it.each(['restored', 'undeleted'])('has the cursors of a log that is %s while a run reads the groups', async (kind) => {
-  const { place, client, processed, erase, cursorIn } = await started();
-  await processed('orders');
-  await processed('payments');
-  const earlier = new DirectoryPlace((await scratch()).dir, { files: nodeFiles, clock: nodeClock });
-  await backUp(earlier, client);
-  await (kind === 'restored' ? erase('orders') : client.logs.delete('orders'));
-
-  const { groups } = client;
-  const describe = groups.describeForBackup.bind(groups);
-  vi.spyOn(client, 'groups', 'get').mockReturnValue(groups);
-  vi.spyOn(groups, 'describeForBackup').mockImplementationOnce(async (name) => {
-    const described = await describe(name);
-    await (kind === 'restored' ? restoreLog(earlier, client, { name: 'orders' }) : client.logs.undelete('orders'));
-    await vi.waitFor(async () => expect(await cursorIn('orders')).toBe(1), { timeout: 30_000 });
-    return described;
-  });
-  await backUp(place, client);
-  await erase('orders');
-  await restoreLog(place, client, { name: 'orders' });
-  expect(await cursorIn('orders')).toBe(1);
-});
-
-it('warns of cursors that it has missed, if logs appear during every attempt to read the groups', async () => {
-  const { place, client, processed } = await started();
-  await processed('orders');
-
-  const { groups } = client;
-  const describe = groups.describeForBackup.bind(groups);
-  let reads = 0;
-  vi.spyOn(client, 'groups', 'get').mockReturnValue(groups);
-  vi.spyOn(groups, 'describeForBackup').mockImplementation(async (name) => {
-    const described = await describe(name);
-    reads += 1;
-    await client.logs.create(`read-${reads}`);
-    await client.groups.reset('workers', { logs: [`read-${reads}`], to: { offset: 0 } });
-    await client.logs.create(`unread-${reads}`);
-    return described;
-  });
-  const warnings: string[] = [];
-  await backUp(place, client, { onWarning: (text) => void warnings.push(text) });
-  expect(warnings).toEqual([expect.stringMatching(/^"read-3" appeared .* lacks its cursors/)]);
 });

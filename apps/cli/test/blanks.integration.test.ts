@@ -344,7 +344,7 @@ describe.each(['directory', 'bucket'])('a backup in a %s', (kind) => {
     expect(await json('restore PLACE counted --node-id n1')).toMatchObject({ logs });
     const list =
       kind === 'bucket' ? [...bucket.objects.values()].join() : await readFile(join(place, 'BACKUP.json'), 'utf8');
-    expect(list).toMatch(kind === 'bucket' ? /\{"checksum":\d+,"version":2,"number"/ : /"version": ?4/);
+    expect(list).toMatch(kind === 'bucket' ? /\{"checksum":\d+,"version":2,"number"/ : /"version": ?5/);
 
     const node = await restoredFrom();
     for (const log of ['default', 'compacted']) await expectPassed(node, log, ['read', 'get']);

@@ -547,7 +547,9 @@ describe('a backup', () => {
     expect(result).toMatchObject({ status: 0, err: expect.stringMatching(named) });
     await json(`restore PLACE new --node-id n1 ${flags}`);
     const restored = await startedAt(join(dir, 'new'));
-    for (const name of names) expect(await valuesOf(restored, name)).toEqual(['before', 'open', 'behind']);
+    // The transaction was undecided at the cut. The backup of one plain log needs no cut.
+    const values = flags === '' ? ['before', 'behind'] : ['before', 'open', 'behind'];
+    for (const name of names) expect(await valuesOf(restored, name)).toEqual(values);
   });
 
   it('stores the records before a transaction that outlasts its timeout, and fails', async () => {

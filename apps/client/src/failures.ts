@@ -32,7 +32,7 @@ export function namesPartitions(error: unknown): boolean {
 }
 
 /** Whether a gRPC server does not know the method. An HTTP server causes the same code. */
-function lacksMethod({ code, metadata }: ApiError): boolean {
+export function lacksMethod({ code, metadata }: ApiError): boolean {
   return code === 'UNIMPLEMENTED' && !('http_status' in metadata);
 }
 

@@ -46,6 +46,8 @@ export type {
   TransformTarget,
   WorkerSettings,
 } from './public/consumer.js';
+/** @internal */
+export type { CutEnd } from './public/cut.js';
 export type { Duration } from './public/duration.js';
 export type {
   GroupDetails,

@@ -73,7 +73,7 @@ export async function clusterInBackup(place: BackupPlace, selection: Selection =
 async function clusterAt(points: readonly Point[], selection: Selection, place: BackupPlace): Promise<FoundBackup> {
   const warnings: string[] = [];
   const parts = selection.logs ? await partsWith(selection.logs, points, warnings) : [await wholePart(points[0]!)];
-  const entries = parts.flatMap((part) => part.entries.map((each) => ({ ...each, point: part.point })));
+  const entries = parts.flatMap((part) => part.entries.map((each) => ({ ...each, part })));
   requireDistinct(
     place.name,
     entries.flatMap(({ entry }) => (entry.isErased ? [] : entry)),
@@ -81,8 +81,11 @@ async function clusterAt(points: readonly Point[], selection: Selection, place: 
   const logs = await mapAtOnce(
     entries.filter(({ entry }) => !entry.isErased),
     openedMax,
-    async ({ entry, log, point }) => {
-      const found = await recordsOf(entry, extentOf(point, entry, selection), place);
+    async ({ entry, log, part: { point, contents } }) => {
+      const extent = extentOf(point, entry, selection);
+      // What a later run has added belongs to no cut.
+      const isExact = extent.isExact || contents.isCut === true || entry.undecided !== undefined;
+      const found = await recordsOf(entry, { ...extent, isExact }, place);
       return { log, found: { ...found, pointTimeMs: point.timeMs } };
     },
   );
@@ -102,11 +105,11 @@ async function clusterAt(points: readonly Point[], selection: Selection, place: 
   };
 }
 
-/** Without `--at`, a restore includes what an interrupted run has added to the current point. */
+/** Without `--at`, a current point that is no cut includes what an interrupted run has added. */
 function extentOf({ name, timeMs }: Point, log: BackedUpLog, { atMs, isExact, allRecords = false }: Selection): Extent {
   // A copy that has replaced that of the point may have a key only after it.
-  const isCut = isExact === true && timeMs !== undefined && !mayBeReplaced(log);
-  return { isExact: name !== listName || atMs !== undefined || isCut, allRecords };
+  const isAsked = isExact === true && timeMs !== undefined && !mayBeReplaced(log);
+  return { isExact: name !== listName || atMs !== undefined || isAsked, allRecords };
 }
 
 async function wholePart(point: Point): Promise<Part> {
@@ -170,7 +173,7 @@ function warningsOf({ point, contents, entries }: Part, selection: Selection): r
   if (outdated.length > 0)
     warnings.push(`${quoted(outdated)} may lack records, because the run ${of(point)} could not read it`);
   if (erased.length > 0) warnings.push(`${quoted(erased)} is left out: its records are no longer in the backup`);
-  if (transactional.length > 0) warnings.push(transactionsWarning(transactional, point));
+  if (transactional.length > 0 && !contents.isCut) warnings.push(transactionsWarning(transactional, point));
   if (replaced.length > 0) {
     warnings.push(
       `an earlier release has stored this restore point, and kept only the newest copy of a compacted log. So ${quoted(replaced)} may lack the keys that were overwritten, deleted or trimmed after the point`,
@@ -185,7 +188,7 @@ function hadTransactions({ hasTransactions, hasBlanks }: BackedUpLog): boolean {
 }
 
 function transactionsWarning(names: readonly string[], point: Point): string {
-  return `${quoted(names)} had transactions. A backup copies one log after another, so a transaction that committed while the run ${of(point)} was copying may have its records in only some of its logs: compare their newest records`;
+  return `${quoted(names)} had transactions, and the restore point ${of(point)} is not the cluster at one instant. A transaction that committed during its run may have only some of its records: compare the newest records of its logs`;
 }
 
 /**

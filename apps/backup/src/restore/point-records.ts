@@ -6,6 +6,7 @@ import { BackupError } from '../errors.js';
 import type { HistoryPart } from '../history-parts.js';
 import { type BackedUpCopy, copyInBackup, isDamage, type LogCopy } from '../log-copy.js';
 import type { FoundRecords } from './found-cluster.js';
+import { withoutUndecided } from './undecided-records.js';
 
 /** Which records of a copy belong to a restore point. */
 export interface Extent {
@@ -19,6 +20,12 @@ export const unused: FoundRecords = { copies: [], isUnused: true };
 
 /** The records of a log at a restore point. Those that its copy lacks count as damaged. */
 export async function recordsOf(log: BackedUpLog, extent: Extent, place: BackupPlace): Promise<FoundRecords> {
+  const { undecided } = log;
+  const found = await storedRecords(log, extent, place);
+  return undecided ? { ...found, copies: found.copies.map((copy) => withoutUndecided(copy, undecided)) } : found;
+}
+
+async function storedRecords(log: BackedUpLog, extent: Extent, place: BackupPlace): Promise<FoundRecords> {
   const copies: BackedUpCopy[] = [];
   try {
     for (const name of directoriesOf(log).map(copyNamed)) {

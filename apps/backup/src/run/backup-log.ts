@@ -57,6 +57,8 @@ export interface Update extends Repair {
   readonly nextOffset: number;
   /** Where the log begins, or 0 if the servers do not say. */
   readonly logStart: number;
+  /** A compaction may have removed records before this offset. */
+  readonly historyEnd?: number;
   /** Whether nothing can be appended to the log. */
   readonly isClosed: boolean;
 }
@@ -82,7 +84,7 @@ export interface UpdateOptions {
    * server compares it, so that the run does not depend on the archive. Default: false.
    */
   readonly isLastArchived?: boolean;
-  /** Ends after the batch that reaches this offset. Default: at the end of the log. */
+  /** Ends at this offset, which is between two batches. Default: at the end of the log. */
   readonly untilOffset?: number | undefined;
   /** Whether to search all earlier records for damage, and not only the last segment. */
   readonly repairs: boolean;
@@ -149,6 +151,7 @@ export class BackupLog {
         if (reading.compaction?.generation) {
           throw new ApiError('ABORTED', 'the log became compacted during the backup: run the command again');
         }
+        if (batch.firstOffset >= untilOffset) break;
         isLastAdded = false;
         await this.#add(batch);
         isLastAdded = true;

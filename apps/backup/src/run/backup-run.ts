@@ -1,25 +1,34 @@
-import { isDeepStrictEqual } from 'node:util';
 import { ApiError } from '@commitlog/api';
 import type { LogDescription, RecordBatch } from '@commitlog/client';
 import { LogError } from '@commitlog/log';
-import { resultSourceOf } from '@commitlog/record';
 import { hasErrorCode, mapAtOnce } from '@commitlog/runtime';
 import type { BackedUpLog } from '../backup-contents.js';
+import { copyNamed } from '../backup-place.js';
 import { type ExpectedError, isExpected, isUnreached } from '../errors.js';
 import { BrokenOff } from './backup-log.js';
+import type { ClusterState } from './cluster-state.js';
+import { CompactionLease } from './compaction-lease.js';
+import { LogAtCut } from './log-at-cut.js';
 import { type LogToUpdate, type LogUpdateComponents, type UpdatedLog, updateLog } from './log-update.js';
 import { askEnd, type LogEnd, type OpenTransactions } from './open-transactions.js';
 
 /** What a run has done for a log. With both `updated` and `error`, newer records may be missing. */
 export interface Outcome {
   readonly log: LogDescription;
-  updated?: UpdatedLog;
+  updated?: UpdatedLog | undefined;
   error?: ExpectedError;
+  /** Whether `updated` is the log at the instant of the cut. */
+  isAtCut?: boolean;
+  /** Whether the log has lost records of the cut before they were copied. */
+  isOvertaken?: boolean;
 }
 
 interface Settings extends Pick<LogToUpdate, 'owned' | 'mayHaveGap' | 'isRestored' | 'isSameCluster' | 'signal'> {
+  readonly state: ClusterState;
   /** The entries of the last run, by the id that their log has in the cluster. */
   readonly entries: ReadonlyMap<string, BackedUpLog>;
+  /** What this run has copied for an earlier cut, by the id of the log. */
+  readonly earlier: ReadonlyMap<string, UpdatedLog>;
   readonly repairs: boolean;
 }
 
@@ -34,99 +43,97 @@ interface Components extends LogUpdateComponents {
 const askedMax = 256;
 /** Number of logs that are copied at a time. Small ones mostly wait for syncs. */
 const copiedMax = 16;
-/** Maximum length of a chain of transforms that is followed back. */
-const chainMax = 64;
+/** Number of unchanged logs whose copies a run checks. Each run takes others. */
+const checkedMax = 50;
+/** After the cut, the log was deleted or renamed, was trimmed, or has become compacted. */
+const overtakingCodes = ['LOG_NOT_FOUND', 'OFFSET_OUT_OF_RANGE', 'ABORTED'];
 
-/** Copies the records of many logs. A log that fails does not stop the others. */
+/** Copies the records of many logs, up to one cut. A log that fails does not stop the others. */
 export class BackupRun {
   /** By the id of the log, in the order of the list. */
   readonly outcomes: Map<string, Outcome> = new Map();
-  /** The consumer groups whose results were copied. */
-  readonly writers: Set<string> = new Set();
   readonly #settings: Settings;
   readonly #with: Components;
-  /** The offset up to which the copied results cover each input log, by its id. */
-  readonly #inputEnds: Map<string, number> = new Map();
-  /** Where the logs ended when the run began, by their ids. */
+  readonly #atCut: ReadonlyMap<string, LogAtCut>;
+  /** Up to where the logs are copied, by their ids. */
   readonly #ends: Map<string, LogEnd> = new Map();
   #asking: Promise<unknown> | undefined;
 
   constructor(settings: Settings, components: Components) {
+    const { logs, ends } = settings.state;
     this.#settings = settings;
     this.#with = components;
+    this.#atCut = new Map(Array.from(ends, ([id, end]) => [id, new LogAtCut(end)]));
+    for (const log of logs) this.outcomes.set(log.id, { log, updated: settings.earlier.get(log.id) });
+    for (const [id, { endOffset, stableEndOffset }] of ends) {
+      this.#ends.set(id, { offset: endOffset, isBlocked: stableEndOffset < endOffset });
+    }
   }
 
   /** @throws errors that concern all logs */
-  async copy(logs: readonly LogDescription[]): Promise<void> {
-    await this.#copy(logs, { needsQuorum: true });
-    // One slow election delays many logs at once, so each gets a second attempt.
-    const unreached = logs.filter((log) => {
-      const { error, updated } = this.#outcomeOf(log);
-      return updated === undefined && isUnreached(error);
-    });
-    await this.#copy(unreached, { needsQuorum: false });
+  async copy(): Promise<void> {
+    const { client, place } = this.#with;
+    const lease = new CompactionLease(this.#settings.state, client, place.clock);
+    try {
+      const logs = await this.#withoutUnchanged(lease);
+      await this.#copy(logs, { needsQuorum: true, lease });
+      // One slow election delays many logs at once, so each gets a second attempt.
+      const unreached = logs.filter((log) => {
+        const { error, updated } = this.#outcomeOf(log);
+        return isUnreached(error) && updated === this.#settings.earlier.get(log.id);
+      });
+      for (const log of unreached) delete this.#outcomeOf(log).error;
+      await this.#copy(unreached, { needsQuorum: false, lease });
+    } finally {
+      await lease.end();
+    }
   }
 
-  async #copy(logs: readonly LogDescription[], { needsQuorum }: { readonly needsQuorum: boolean }): Promise<void> {
-    for (const log of logs) this.outcomes.set(log.id, { log });
+  /** Completes the logs that need no read, so that the time of a run follows what has changed. */
+  async #withoutUnchanged(lease: CompactionLease): Promise<readonly LogDescription[]> {
+    const { state, earlier, repairs, isSameCluster } = this.#settings;
+    const { place } = this.#with;
+    const copies = new Set(await place.copies());
+    const unchanged = state.logs.flatMap((log) => {
+      const old = this.#entryOf(log);
+      const isTrusted = earlier.has(log.id) || (isSameCluster && !repairs);
+      if (!isTrusted || old?.directory === undefined || !copies.has(copyNamed(old.directory))) return [];
+      const updated = this.#atCut.get(log.id)?.unchanged(log, old);
+      return updated === undefined ? [] : { log, updated };
+    });
+    const first = place.clock.wallMs() % unchanged.length;
+    for (const [at, { log, updated }] of unchanged.entries()) {
+      const isChecked = earlier.size === 0 && (at - first + unchanged.length) % unchanged.length < checkedMax;
+      if (isChecked) continue;
+      Object.assign(this.#outcomeOf(log), { updated: this.#withEarlier(updated), isAtCut: true });
+      lease.release(log.id);
+    }
+    return state.logs.filter((log) => !this.#outcomeOf(log).isAtCut);
+  }
+
+  async #copy(
+    logs: readonly LogDescription[],
+    { needsQuorum, lease }: { readonly needsQuorum: boolean; readonly lease: CompactionLease },
+  ): Promise<void> {
     const readable = new Set<LogDescription>();
     await this.#each(logs, askedMax, async (log) => {
-      if (log.state === 'created' || (await this.#isReadable(log, needsQuorum))) readable.add(log);
+      const isKnown = log.state === 'created' || (needsQuorum && this.#atCut.has(log.id));
+      if (isKnown || (await this.#isReadable(log, needsQuorum))) readable.add(log);
     });
-    // The logs that wait for a transaction come last, so that they do not hold up the others.
-    const isBlocked = ({ id }: LogDescription): boolean => this.#ends.get(id)?.blockedBy !== undefined;
-    const ordered = logs.toSorted((one, other) => Number(isBlocked(one)) - Number(isBlocked(other)));
+    // Compacted logs come first, because their compaction waits. The logs that wait for a
+    // transaction come last, so that they do not hold up the others.
+    const rankOf = ({ id, compaction }: LogDescription): number =>
+      this.#ends.get(id)?.isBlocked ? 2 : Number(compaction === undefined);
+    const ordered = logs.toSorted((one, other) => rankOf(one) - rankOf(other));
     // `default` first, because it shows whether the backup belongs to this cluster.
     for (const isDefault of [true, false]) {
       const some = ordered.filter((log) => readable.has(log) && (log.name === 'default') === isDefault);
-      await this.#each(some, copiedMax, (log) => this.#updateToEnd(log, this.#ends.get(log.id)));
+      await this.#each(some, copiedMax, async (log) => {
+        await this.#waitForTransactions(log);
+        await this.#update(log);
+        lease.release(log.id);
+      });
     }
-  }
-
-  /**
-   * Logs are copied at different moments, so a result of `transform` may be newer than the copy of
-   * its input. This adds those inputs, which may be results too, and then their dead letters.
-   *
-   * @param logs a list from after {@link copy}
-   */
-  async addInputs(logs: readonly LogDescription[]): Promise<void> {
-    const isSound = ({ id }: LogDescription): boolean => this.outcomes.get(id)?.error === undefined;
-    const endOf = (id: string): number => this.outcomes.get(id)?.updated?.entry.nextOffset ?? 0;
-    let tried = new Map<string, number>();
-    for (let step = 0; step < chainMax; step += 1) {
-      const needed = new Map(this.#inputEnds);
-      const behind = logs.filter(({ id }) => (needed.get(id) ?? 0) > Math.max(endOf(id), tried.get(id) ?? 0));
-      if (behind.length === 0) break;
-      await this.#each(behind.filter(isSound), copiedMax, (log) => this.#update(log, needed.get(log.id)));
-      tried = needed;
-    }
-    // A replay reads a dead-letter log, and writes its own dead letters to the same log.
-    const deadLetters = logs.filter(
-      ({ id, deadLettersOf }) =>
-        deadLettersOf !== undefined && (this.#inputEnds.has(deadLettersOf) || this.#inputEnds.has(id)),
-    );
-    await this.#each(deadLetters.filter(isSound), copiedMax, (log) => this.#updateToEnd(log));
-  }
-
-  /**
-   * Follows a growth during the run. It adds the new partitions, and copies the others up to their
-   * fences. Otherwise the backup could have a key's later records without its earlier ones.
-   *
-   * @param logs a list from after {@link copy}
-   * @returns whether there was such a growth
-   */
-  async addGrowth(logs: readonly LogDescription[]): Promise<boolean> {
-    const known = new Set(Array.from(this.outcomes.values(), ({ log }) => log.partition?.id));
-    const changed = logs.filter(
-      ({ id, partition }) =>
-        partition?.earlierPartitions !== undefined &&
-        known.has(partition.id) &&
-        !isDeepStrictEqual(partition, this.outcomes.get(id)?.log.partition),
-    );
-    for (const log of changed) this.outcomes.set(log.id, { ...this.outcomes.get(log.id), log });
-    const sound = changed.filter((log) => this.#outcomeOf(log).error === undefined);
-    await this.#each(sound, copiedMax, (log) => this.#updateToEnd(log));
-    return changed.length > 0;
   }
 
   /** A log without a quorum counts as failed, but a remaining replica may have new records. */
@@ -147,13 +154,11 @@ export class BackupRun {
     }
   }
 
-  /** @param end up to which open transactions must end. Default: the current end of the log */
-  async #updateToEnd(log: LogDescription, end?: LogEnd): Promise<void> {
-    const outcome = this.#outcomeOf(log);
-    if (log.state === 'created' || outcome.error !== undefined) return await this.#update(log);
+  async #waitForTransactions(log: LogDescription): Promise<void> {
+    const [outcome, end] = [this.#outcomeOf(log), this.#ends.get(log.id)];
+    if (!end?.isBlocked || outcome.error !== undefined) return;
     const source = this.#with.client.log(log.name);
     try {
-      end ??= await askEnd(source, { logId: log.id, consistency: 'linearizable', signal: this.#settings.signal });
       await this.#with.transactions.waitFor(source, log.id, end);
     } catch (error) {
       if (!(error instanceof ApiError) || error.metadata.problem !== 'open-transaction') throw error;
@@ -162,38 +167,43 @@ export class BackupRun {
     } finally {
       await source.close();
     }
-    await this.#update(log);
   }
 
-  async #update(log: LogDescription, untilOffset?: number): Promise<void> {
+  async #update(log: LogDescription): Promise<void> {
     const outcome = this.#outcomeOf(log);
-    const { updated: before, error } = outcome;
+    const atCut = outcome.error === undefined ? this.#atCut.get(log.id) : undefined;
     const onBatch = (batch: RecordBatch<Uint8Array>, recordsLeft: number): void => {
-      this.#noteResult(log, batch);
+      atCut?.note(batch);
       this.#with.onProgress(log.name, recordsLeft);
     };
+    const old = this.#entryOf(log);
     const toUpdate: LogToUpdate = {
-      ...{ ...this.#settings, log, untilOffset, onBatch },
-      old: before?.entry ?? this.#settings.entries.get(log.id),
-      consistency: error === undefined ? 'linearizable' : 'committed',
+      ...{ ...this.#settings, log, old, onBatch },
+      untilOffset: atCut?.end.endOffset,
+      consistency: outcome.error === undefined ? 'linearizable' : 'committed',
       endsAtStableEnd: true,
-      repairs: this.#settings.repairs && before === undefined,
+      repairs: this.#settings.repairs && outcome.updated === undefined,
     };
     const now = await updateLog(toUpdate, this.#with);
-    const { added = 0, repaired = 0, damage = [] } = before ?? {};
-    outcome.updated = {
-      ...now,
-      added: added + now.added,
-      repaired: repaired + now.repaired,
-      damage: [...damage, ...now.damage],
-    };
+    const copied = old?.hadUndecided ? { ...now, entry: { ...now.entry, hadUndecided: true } } : now;
+    const exact = log.state === 'created' ? copied : atCut?.entryOf(copied);
+    outcome.updated = this.#withEarlier(exact ?? copied);
+    if (atCut !== undefined) outcome[exact === undefined ? 'isOvertaken' : 'isAtCut'] = true;
   }
 
-  #noteResult({ name }: LogDescription, { records }: RecordBatch<Uint8Array>): void {
-    const source = resultSourceOf(records.at(-1)?.headers ?? []);
-    if (source?.writer?.log !== name) return;
-    this.writers.add(source.writer.group);
-    this.#inputEnds.set(source.logId, Math.max(source.nextOffset, this.#inputEnds.get(source.logId) ?? 0));
+  /** The entry whose copy a log may continue. */
+  #entryOf({ id }: LogDescription): BackedUpLog | undefined {
+    const { earlier, entries, isSameCluster } = this.#settings;
+    const last = entries.get(id);
+    // A restored log may have blanks where that copy has the records of a transaction.
+    const mayDiffer = last?.hadUndecided && !(isSameCluster && last.id === id);
+    return earlier.get(id)?.entry ?? (mayDiffer ? undefined : last);
+  }
+
+  #withEarlier(now: UpdatedLog): UpdatedLog {
+    const { added = 0, repaired = 0, damage = [] } = this.#settings.earlier.get(now.entry.id) ?? {};
+    const sums = { added: added + now.added, repaired: repaired + now.repaired };
+    return { ...now, ...sums, damage: [...new Set([...damage, ...now.damage])] };
   }
 
   async #each(
@@ -212,7 +222,8 @@ export class BackupRun {
     if (!isExpected(error) || isOfAll) throw error;
     const outcome = this.#outcomeOf(log);
     outcome.error = error;
-    // A deleted log has vanished, also if the run had copied it before and came back for more.
+    outcome.isOvertaken = this.#atCut.has(log.id) && overtakingCodes.includes(error.code);
+    // A deleted log has vanished, also if the run had copied it for an earlier cut.
     if (error.code === 'LOG_NOT_FOUND') delete outcome.updated;
     if (!isUnreached(error)) return;
     this.#asking ??= this.#with.askCluster().then(() => {
@@ -221,8 +232,7 @@ export class BackupRun {
     await this.#asking;
   }
 
-  #outcomeOf(log: LogDescription): Outcome {
-    if (!this.outcomes.has(log.id)) this.outcomes.set(log.id, { log });
-    return this.outcomes.get(log.id)!;
+  #outcomeOf({ id }: LogDescription): Outcome {
+    return this.outcomes.get(id)!;
   }
 }

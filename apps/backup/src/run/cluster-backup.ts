@@ -2,28 +2,22 @@ import { ApiError } from '@commitlog/api';
 import type { Commitlog, CommitlogError, LogDescription } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
 import { requireDistinct, unreadableText } from '../backup-check.js';
-import {
-  type BackedUpGroup,
-  type BackedUpLog,
-  type BackupContents,
-  directoriesOf,
-  listName,
-} from '../backup-contents.js';
+import { type BackedUpGroup, type BackedUpLog, type BackupContents, listName } from '../backup-contents.js';
 import type { OpenBackup } from '../backup-place.js';
 import { BackupError, type ExpectedError } from '../errors.js';
-import { BackupRun, type Outcome } from './backup-run.js';
+import type { Outcome } from './backup-run.js';
+import { logsOf } from './cluster-state.js';
+import { copyCut } from './cut-copy.js';
 import { withoutDeletedLogs } from './deleted-logs.js';
 import {
   completeLogs,
-  groupsOf,
-  missedCursorWarnings,
   withCursorIds,
   withDeniedCursors,
   withEarlierCursors,
   withoutLostDeadLetters,
-  withWriters,
 } from './group-cursors.js';
-import { checkCluster, earlierEntries, entryIds, requireOwnBackup, withSourceIds } from './log-identity.js';
+import { recordsOf } from './log-at-cut.js';
+import { entryIds, requireOwnBackup, withSourceIds } from './log-identity.js';
 import { settingsOf, type UpdatedLog } from './log-update.js';
 import { type KeptPoint, type PointOptions, publishPoint } from './new-point.js';
 import type { OpenTransactions } from './open-transactions.js';
@@ -45,6 +39,10 @@ export interface ClusterUpdate extends Pick<BackupContents, 'only'>, Removals {
   readonly removedLogs?: readonly string[];
   /** Whether the point lacks any log, group or record that the cluster has. */
   readonly isIncomplete: boolean;
+  /** Whether the point is the cluster at one instant. */
+  readonly isCut: boolean;
+  /** False until the upgrade of the cluster is final. */
+  readonly takesCuts: boolean;
   /** Whether the cluster has logs or groups that the client may not see. */
   readonly hidden: { readonly logs: boolean; readonly groups: boolean };
   readonly logs: readonly UpdatedLog[];
@@ -80,47 +78,18 @@ export async function updateBackup(
   options: RunOptions,
 ): Promise<ClusterUpdate> {
   const dir = place.name;
-  const { signal, repairs } = options;
+  const { signal } = options;
   const answerTo = <T>(request: Promise<T>): Promise<T> => untilAborted(request, signal);
   const askClusterId = (): Promise<string> => answerTo(client.clusterId());
   const clusterId = await askClusterId();
   const before = await openContents({ place, change }, clusterId, options);
   const { only } = before;
-  const found = only === undefined ? await answerTo(groupsAndLogsOf(client, options.onWarning)) : undefined;
-  let groups = found?.groups ?? [];
-  const isWanted = (name: string | undefined): boolean => only === undefined || name === only;
-  const listed = (found?.logs ?? (await answerTo(logsOf(client)))).filter(
-    ({ name, partition, compaction }) => isWanted(partition?.name) || (compaction !== undefined && isWanted(name)),
-  );
-  const hasPartitions = listed.some(({ partition }) => partition !== undefined);
-  if (only !== undefined && listed.length === 0) {
-    throw new ApiError(
-      'LOG_NOT_FOUND',
-      `${dir} is the backup of "${only}", but this client finds no such partitioned or compacted log`,
-    );
-  }
-  const entries = earlierEntries(listed, before.logs);
-  const mayHaveGap = checkCluster(dir, before, { clusterId, entries }) === 'accepted';
-  const isSameCluster = clusterId === before.clusterId;
-  const isRestored = mayHaveGap && before.clusterId !== undefined && !isSameCluster;
-  const owned = new Set(before.logs.flatMap(directoriesOf));
-  const run = new BackupRun(
-    { entries, owned, mayHaveGap, isRestored, isSameCluster, repairs, signal },
-    { ...options, client, place, change, askCluster: askClusterId },
-  );
-  await run.copy(listed);
-  const listAgain = async () => withoutRenamed(await answerTo(logsOf(client)), listed, before.logs);
-  const hasWriters = (): boolean => only === undefined && run.writers.size > 0;
-  // This ends, because a log can grow only a limited number of times.
-  do {
-    if (hasWriters()) await run.addInputs(await listAgain());
-  } while (hasPartitions && (await run.addGrowth(await listAgain())));
-  if (hasWriters()) groups = withWriters(groups, await answerTo(groupsOf(client, run.writers)));
-  const partitioned = hasPartitions
-    ? (await answerTo(partitionedLogsOf(client))).filter(({ name }) => isWanted(name))
-    : undefined;
+  const copied = await copyCut({ before, clusterId }, options, { client, place, change, askCluster: askClusterId });
+  const { state, entries } = copied;
+  const { groups, hidden } = state;
+  const partitioned = state.logs.some(({ partition }) => partition !== undefined) ? state.partitioned : undefined;
   const { contents, failures, known, deniedIds } = await answerTo(
-    entriesAfter(run.outcomes, { before, entries }, client),
+    entriesAfter(copied.outcomes, { before, entries }, client),
   );
   if (contents.length + failures.length === 0) {
     throw new ApiError(
@@ -131,7 +100,7 @@ export async function updateBackup(
   const deniedGroups = await deniedOf(before.groups, groups, ({ name }) => answerTo(client.groups.describe(name)));
   const idOf = entryIds(contents, entries);
   const withIds = (group: BackedUpGroup): BackedUpGroup => withCursorIds(group, idOf);
-  const outcomes = [...run.outcomes.values()];
+  const outcomes = [...copied.outcomes.values()];
   const current = withoutLostDeadLetters(groups, outcomes).map(withIds);
   const earlier = before.groups.map(withIds);
   const saved =
@@ -139,11 +108,13 @@ export async function updateBackup(
       ? current
       : withEarlierCursors(current, earlier, completeLogs(outcomes, contents), partitioned);
   const kept = deniedGroups.map((denied) => withIds(denied.earlier));
-  const hidden = only === undefined ? await answerTo(hiddenOf(client)) : { logs: false, groups: false };
   const hasFailures = failures.length + deniedGroups.length > 0 || contents.some(({ unreadable }) => unreadable);
   const isIncomplete = hasFailures || hidden.logs || hidden.groups;
   for (const log of contents) if (log.unreadable) options.onWarning(`the backup of ${unreadableText(log)}`);
+  const isCut = !hasFailures && outcomes.every(({ isAtCut }) => isAtCut);
   const after = {
+    isCut: isCut || undefined,
+    timeMs: isCut ? copied.timeMs : undefined,
     isIncomplete: isIncomplete || undefined,
     clusterId: clusterId ?? before.clusterId,
     logs: withSourceIds(contents, before.logs, idOf),
@@ -167,7 +138,7 @@ export async function updateBackup(
     return fork !== undefined && !known.has(fork.source) && fork.offset > 0 && firstOffset <= fork.offset;
   });
   return {
-    ...{ ...point, isIncomplete, hidden, ...removals },
+    ...{ ...point, isIncomplete, isCut, takesCuts: state.cutId !== undefined, hidden, ...removals },
     ...{ logs, groups: groups.length, failures, groupFailures: deniedGroups, only },
     partialForks: partialForks.map(({ entry }) => entry.name),
   };
@@ -260,38 +231,12 @@ async function entriesAfter(
   return { contents: withoutDeletedLogs(contents, gone, remaining), failures, known, deniedIds };
 }
 
-/** The logs of a second list that have kept their names, or whose ids and names are both new. */
-function withoutRenamed(
-  second: readonly LogDescription[],
-  first: readonly LogDescription[],
-  before: readonly BackedUpLog[],
-): readonly LogDescription[] {
-  const names = new Map(first.map(({ id, name }) => [id, name]));
-  const taken = new Set([...first, ...before].flatMap(({ id, name }) => [id, name]));
-  return second.filter(({ id, name }) => names.get(id) === name || !(taken.has(id) || taken.has(name)));
-}
-
 /**
  * The entry of a log that could not be read: its current name and settings, and its earlier
  * records. A restored log keeps its former id until a run has compared the records.
  */
 function keptEntry(log: LogDescription, old: BackedUpLog): BackedUpLog {
-  const { id, directory, unreadable, firstOffset, nextOffset, term, isClosed, hasBlanks, hasTransactions } = old;
-  const records = {
-    ...(directory !== undefined && {
-      directory,
-      series: old.series,
-      generation: old.generation,
-      firstOffset,
-      unreadable,
-    }),
-    nextOffset,
-    term,
-    ...(isClosed && { isClosed }),
-    ...(hasBlanks && { hasBlanks }),
-    ...(hasTransactions && { hasTransactions }),
-  };
-  return { ...settingsOf(log), id, ...records, isOutdated: true };
+  return { ...settingsOf(log), id: old.id, ...recordsOf(old), isOutdated: true };
 }
 
 /**
@@ -323,46 +268,4 @@ async function tryToRead({ name, id }: BackedUpLog, client: Commitlog): Promise<
   } finally {
     await log.close();
   }
-}
-
-/**
- * Reads the groups before the logs, so that the backup has all records that they have processed. If
- * a log is restored or undeleted in between, its cursors are missing, so this starts again. A new
- * log looks the same, and some clusters create logs all the time, so the last attempt only warns.
- */
-async function groupsAndLogsOf(
-  client: Commitlog,
-  onWarning: (text: string) => void,
-): Promise<{ readonly groups: readonly BackedUpGroup[]; readonly logs: readonly LogDescription[] }> {
-  let logs = await logsOf(client);
-  for (let attemptsLeft = 2; ; attemptsLeft -= 1) {
-    const known = new Set(logs.map(({ id }) => id));
-    const groups = await groupsOf(client);
-    logs = await logsOf(client);
-    const appeared = logs.filter(({ id }) => !known.has(id));
-    if (appeared.length > 0) {
-      if (attemptsLeft > 0) continue;
-      missedCursorWarnings(appeared, groups, await groupsOf(client)).forEach(onWarning);
-    }
-    return { groups, logs };
-  }
-}
-
-/** `default` first. */
-async function logsOf(client: Commitlog): Promise<readonly LogDescription[]> {
-  // By id, because a log that is renamed between two pages of the list is on both.
-  const found = new Map<string, LogDescription>();
-  // Forks need the first records of other logs, also of deleted ones.
-  for await (const log of client.logs.list({ forkSources: true })) found.set(log.id, log);
-  return [...found.values()].sort((one, other) => Number(other.name === 'default') - Number(one.name === 'default'));
-}
-
-async function hiddenOf({ logs, groups }: Commitlog): Promise<ClusterUpdate['hidden']> {
-  return { logs: await logs.hasHidden(), groups: await groups.hasHidden() };
-}
-
-async function partitionedLogsOf({ logs }: Commitlog): Promise<readonly LogDescription[]> {
-  const found: LogDescription[] = [];
-  for await (const log of logs.list({ partitioned: true })) found.push(log);
-  return found;
 }

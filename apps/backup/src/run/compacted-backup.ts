@@ -94,6 +94,7 @@ export class CompactedBackup {
       hasTransactions: reading.hasTransactions,
       generation: now.head!.generation,
       logStart: now.head!.firstOffset,
+      historyEnd: reading.compaction?.historyEnd ?? 0,
       isClosed: reading.logClosed && reading.caughtUp,
     };
   }

@@ -1,5 +1,5 @@
 import { partitionName } from '@commitlog/api';
-import type { Commitlog, CommitlogError, LogDescription } from '@commitlog/client';
+import type { Commitlog, CommitlogError, GroupDetails, LogDescription } from '@commitlog/client';
 import { replayGroupOf } from '@commitlog/record';
 import { mapAtOnce } from '@commitlog/runtime';
 import type { BackedUpGroup, BackedUpLog } from '../backup-contents.js';
@@ -23,26 +23,24 @@ const perLogFields = [
   'progress',
 ] as const satisfies readonly (keyof BackedUpGroup)[];
 
-/** @param only the names of the wanted groups. Default: all */
-export async function groupsOf({ groups }: Commitlog, only?: ReadonlySet<string>): Promise<readonly BackedUpGroup[]> {
-  const listed = (await Array.fromAsync(groups.list())).filter(({ name }) => only?.has(name) ?? true);
-  const read = (isReplay: boolean): Promise<BackedUpGroup[]> => {
-    const some = listed.filter(({ name }) => name.endsWith(replayGroupOf('')) === isReplay);
-    return mapAtOnce(some, groupsAtOnce, (each) => groupOf(each, groups));
+/** Reads one group after another, in a cluster that takes no cuts yet. */
+export async function groupsOf({ groups }: Commitlog): Promise<readonly BackedUpGroup[]> {
+  const names = await Array.fromAsync(groups.list(), ({ name }) => name);
+  const describe = (name: string): Promise<BackedUpGroup | []> =>
+    groups.describeForBackup(name).then(backedUpGroup, (error: CommitlogError) => {
+      // It was deleted a moment ago.
+      if (error.code === 'GROUP_NOT_FOUND') return [];
+      throw error;
+    });
+  const read = async (isReplay: boolean): Promise<BackedUpGroup[]> => {
+    const some = names.filter((name) => name.endsWith(replayGroupOf('')) === isReplay);
+    return (await mapAtOnce(some, groupsAtOnce, describe)).flat();
   };
   // The cursor of a replay must not be older than what its group says about that replay.
   return [...(await read(false)), ...(await read(true))].sort((one, other) => (one.name < other.name ? -1 : 1));
 }
 
-async function groupOf(
-  { name, createTimeMs }: Pick<BackedUpGroup, 'name' | 'createTimeMs'>,
-  groups: Commitlog['groups'],
-): Promise<BackedUpGroup> {
-  const described = await groups.describeForBackup(name).catch((error: CommitlogError) => {
-    // It was deleted a moment ago.
-    if (error.code === 'GROUP_NOT_FOUND') return { logs: [] };
-    throw error;
-  });
+export function backedUpGroup({ name, createTimeMs, ...described }: GroupDetails): BackedUpGroup {
   const cursors = Object.fromEntries(described.logs.map(({ logId, cursor }) => [logId, cursor]));
   const epochs = described.logs.flatMap(({ logId, resetEpoch }) =>
     resetEpoch === undefined ? [] : [[logId, resetEpoch]],
@@ -79,34 +77,6 @@ async function groupOf(
     ...(progress.length > 0 && { progress: Object.fromEntries(progress) }),
     ...('expires' in described && { expires: described.expires }),
   };
-}
-
-/** One warning for each of the logs in which a group now has a cursor that the run has not read. */
-export function missedCursorWarnings(
-  logs: readonly LogDescription[],
-  read: readonly BackedUpGroup[],
-  current: readonly BackedUpGroup[],
-): readonly string[] {
-  const cursorsOf = new Map(read.map(({ name, cursors }) => [name, cursors]));
-  return logs
-    .filter(({ id }) => current.some(({ name, cursors }) => id in cursors && cursorsOf.get(name)?.[id] === undefined))
-    .map(
-      ({ name }) =>
-        `"${name}" appeared while the run read the groups, so this restore point lacks its cursors. Back up again to get them`,
-    );
-}
-
-/** Adds transforms that began during the run. A restore takes their cursors from their results. */
-export function withWriters(
-  known: readonly BackedUpGroup[],
-  writers: readonly BackedUpGroup[],
-): readonly BackedUpGroup[] {
-  const groups = new Map(known.map((group) => [group.name, group]));
-  for (const { name, createTimeMs, outputs } of writers) {
-    const group: BackedUpGroup = groups.get(name) ?? { name, createTimeMs, cursors: {} };
-    groups.set(name, { ...group, outputs: { ...outputs, ...group.outputs } });
-  }
-  return [...groups.values()];
 }
 
 /** Keeps a restore from moving a cursor past records whose dead letters were not copied. */

@@ -9,7 +9,7 @@ import { CompactedBackup, type CompactedUpdate, Superseded } from './compacted-b
 import { withoutStaleProgress } from './stale-progress.js';
 
 /** A log whose new records were added. */
-export interface UpdatedLog extends Omit<Update, 'nextOffset' | 'isClosed' | 'logStart' | 'hasBlanks'> {
+export interface UpdatedLog extends Omit<Update, 'nextOffset' | 'isClosed' | 'hasBlanks'> {
   /** Its entry in the list of logs. */
   readonly entry: BackedUpLog;
 }
@@ -43,14 +43,14 @@ export async function updateLog(toUpdate: LogToUpdate, components: LogUpdateComp
   const { log } = toUpdate;
   if (log.state === 'created') {
     const entry = { ...settingsOf(log), nextOffset: 0, term: 1 };
-    return { entry, added: 0, records: 0, firstOffset: 0, repaired: 0, damage: [] };
+    return { entry, added: 0, records: 0, firstOffset: 0, logStart: 0, repaired: 0, damage: [] };
   }
   const source = components.client.log(log.name);
   try {
     const { directory, series, unreadable, update: all } = await copyRecords(source, toUpdate, components);
-    const { nextOffset, isClosed, logStart, hasBlanks, hasTransactions, generation, ...update } = all;
-    const isWhole = unreadable === undefined || logStart >= unreadable.end;
-    const firstOffset = Math.max(logStart, isWhole ? update.firstOffset : ownStartOf(log));
+    const { nextOffset, isClosed, hasBlanks, hasTransactions, generation, ...update } = all;
+    const isWhole = unreadable === undefined || update.logStart >= unreadable.end;
+    const firstOffset = Math.max(update.logStart, isWhole ? update.firstOffset : ownStartOf(log));
     const term = Math.max(source.cluster.term, 1);
     const records = { directory, ...(log.compaction && { series, generation }), firstOffset, nextOffset, term };
     const marks = { ...(isClosed && { isClosed }), ...(hasTransactions && { hasTransactions }) };

@@ -33,10 +33,10 @@ export async function publishPoint(
 ): Promise<NewPoint> {
   const { place, change } = backup;
   // A point from the future would count as the newest one until then.
-  const nowMs = place.clock.wallMs() - options.clockErrorMs;
-  const last = before !== undefined && before.logs.length > 0 ? await keepPoint(before, backup, nowMs) : undefined;
+  const pointMs = after.timeMs ?? place.clock.wallMs() - options.clockErrorMs;
+  const last = before !== undefined && before.logs.length > 0 ? await keepPoint(before, backup, pointMs) : undefined;
   if (last !== undefined) options.onKept?.(last);
-  const timeMs = await unusedTime(nowMs, backup);
+  const timeMs = await unusedTime(pointMs, backup);
   const oldestMs = timeMs - (options.keepWithinMs ?? Number.POSITIVE_INFINITY);
   // However long ago the last run was, there is time to act on the warnings of this one.
   const isOld = (point: KeptPoint): boolean => point.timeMs < oldestMs && point.name !== last?.name;

@@ -8,11 +8,12 @@ import { type Clock, sleep } from '@commitlog/runtime';
  * transaction holds back a record before that offset. A later transaction has no record there.
  */
 
-/** The end of a log, as a read from there has found it. */
+/** The end of a log, in a cut or as a read from there has found it. */
 export interface LogEnd {
   /** With `linearizable`, this includes the records that are held back. */
   readonly offset: number;
-  readonly blockedBy: BlockingTransaction | undefined;
+  /** Whether an open transaction holds back any. */
+  readonly isBlocked: boolean;
 }
 
 interface Settings {
@@ -36,10 +37,11 @@ const overdueMs = 90_000;
 export async function askEnd(
   log: LogHandle,
   options: Pick<ReadOptions, 'logId' | 'consistency' | 'signal'>,
-): Promise<LogEnd> {
+): Promise<LogEnd & { readonly blockedBy: BlockingTransaction | undefined }> {
   const reading = log.read({ ...options, from: 'end', forkSource: true, endsAtStableEnd: true });
   for await (const _ of reading.batches()) break;
-  return { offset: (reading.nextOffset ?? 0) + (reading.lag ?? 0), blockedBy: reading.blockedBy };
+  const { nextOffset = 0, lag = 0, blockedBy } = reading;
+  return { offset: nextOffset + lag, isBlocked: blockedBy !== undefined, blockedBy };
 }
 
 /** The transactions that one run waits for. */
@@ -63,7 +65,7 @@ export class OpenTransactions {
     const { clockErrorMs, signal } = this.#settings;
     const { clock } = this.#with;
     const beganMs = clock.monotonicMs();
-    if (end.blockedBy === undefined) return;
+    if (!end.isBlocked) return;
     for (let pauseMs: number = askEveryMs.first; ; pauseMs = Math.min(2 * pauseMs, askEveryMs.max)) {
       const { blockedBy } = await askEnd(log, { logId, consistency: 'linearizable', signal });
       if (blockedBy === undefined || blockedBy.firstOffset >= end.offset) return;

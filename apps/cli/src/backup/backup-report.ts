@@ -6,6 +6,7 @@ import { numeric, table } from '../presentation/table.js';
 
 /** Maximum number of logs in a list for people. */
 const rowsMax = 50;
+const noCut = 'the restore point is not the cluster at one instant';
 
 /** What `backup` prints on standard output. @param asked the log of `--log` */
 export function backupReport(result: BackupResult, dir: string, asked: string | undefined): Result {
@@ -50,7 +51,7 @@ function clusterReport(update: ClusterUpdate, dir: string): Result {
         message,
         nextOffset,
       })),
-      ...{ point: moment(timeMs), isIncomplete, gaps, vanished, removedLogs },
+      ...{ point: moment(timeMs), isCut: update.isCut, isIncomplete, gaps, vanished, removedLogs },
     },
     lines,
     text: `${addedText(sum('added'), sum('repaired'))}: ${whole}\n\n${table(columns, rows, { rowsMax })}`,
@@ -90,6 +91,13 @@ export function hiddenProblem(result: BackupResult): string | undefined {
   return `the backup is incomplete: the cluster has ${unseen.join(' and ')} that this client may not see. It needs the permission "consume" for all logs, and "join" for all groups. To back up only what it may see, add --partial`;
 }
 
+/** The message for a run that has copied all its logs, but not as they were at one instant. */
+export function cutProblem(result: BackupResult): string | undefined {
+  if (result.kind !== 'cluster' || result.isCut || !result.takesCuts) return undefined;
+  if (result.failures.length + result.groupFailures.length > 0 || lacksRecords(result)) return undefined;
+  return `${noCut}, because logs changed their leader or lost records during each attempt. It has all records, but a restore may split transactions: run the command again`;
+}
+
 /** What `backup` prints on standard error. */
 export function backupMessages(result: BackupResult): readonly string[] {
   const damage = damageLines(result);
@@ -106,11 +114,12 @@ function setAsideWarning(copy: string): string {
   return `the backup keeps records of an unfinished run or a lost list, which a restore does not use. Delete them with --delete-copy ${copy}`;
 }
 
-function warningsOf({ partialForks }: ClusterUpdate): readonly string[] {
-  return partialForks.map(
+function warningsOf({ partialForks, takesCuts }: ClusterUpdate): readonly string[] {
+  const ofForks = partialForks.map(
     (fork) =>
       `the backup has only the own records of the fork "${fork}": the others need the permission consume for its source, or were purged`,
   );
+  return takesCuts ? ofForks : [...ofForks, `${noCut}, because the upgrade of the cluster is not final`];
 }
 
 function failuresOf({ failures, groupFailures }: ClusterUpdate): readonly string[] {

@@ -2,7 +2,14 @@ import { type BlockingTransaction, blockingText } from '@commitlog/api';
 import { type BackupPlace, backUp, deleteCopies, listPoints } from '@commitlog/backup';
 import { clearerUnit, timeUnits } from '@commitlog/runtime';
 import { type Command, Option } from 'commander';
-import { backupMessages, backupReport, hiddenProblem, lacksRecords, pointsReport } from '../backup/backup-report.js';
+import {
+  backupMessages,
+  backupReport,
+  cutProblem,
+  hiddenProblem,
+  lacksRecords,
+  pointsReport,
+} from '../backup/backup-report.js';
 import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../backup/place-options.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
 import { exitStatus, statusOf } from '../errors.js';
@@ -108,7 +115,7 @@ async function run(place: BackupPlace, options: BackupOptions, invocation: Invoc
     const result = await running.finally(() => progress.end());
     invocation.print(backupReport(result, place.name, log));
     for (const message of backupMessages(result)) world.err.write(`commitlog: ${visibleLines(message)}\n`);
-    const problems = [partial ? undefined : hiddenProblem(result), keepWithin?.problem].filter(
+    const problems = [partial ? undefined : hiddenProblem(result), cutProblem(result), keepWithin?.problem].filter(
       (each) => each !== undefined,
     );
     for (const problem of problems) world.err.write(`commitlog: ${visibleLines(problem)}\n`);

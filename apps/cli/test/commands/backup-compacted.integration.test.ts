@@ -253,7 +253,6 @@ it('continues after a log has become compacted, also during a run', async () => 
     update.mockRestore();
     return await this.update(...args);
   });
-  expect((await run('backup backup')).err).toContain('became compacted during the backup');
   expect(await run('backup backup --json')).toMatchObject({ status: 0, out: expect.stringContaining(`logs/${id}"`) });
 
   await cp(join(dir, 'backup'), join(dir, 'other'), { recursive: true });

@@ -7,6 +7,7 @@ import { BackupLog } from '@commitlog/backup/internal';
 import { type Commitlog, connect, text } from '@commitlog/client';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { scratch, typed } from '../command-line.js';
+import { afterNextCut, withoutCuts } from '../cuts.js';
 
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
 
@@ -89,7 +90,7 @@ async function started(): Promise<Cluster> {
 
 async function backUp(cluster: Cluster): Promise<void> {
   const { status, err } = await cluster.run('backup', 'backup');
-  expect({ status, err: withoutVanished(err) }).toEqual({ status: 0, err: '' });
+  expect({ status, err: withoutVanished(err).replace(/^.* is not final\n/, '') }).toEqual({ status: 0, err: '' });
 }
 
 const withoutVanished = (err: string) =>
@@ -195,6 +196,7 @@ it('keeps a renamed log that cannot be read under its new name', async () => {
 it('lists a log once that is renamed between two pages of the list', async () => {
   const cluster = await started();
   await cluster.append('a');
+  withoutCuts(cluster.client);
   const { catalog } = cluster.agent.node.logs;
   const list = catalog.list.bind(catalog);
   vi.spyOn(catalog, 'list').mockImplementationOnce(async (options) => {
@@ -214,16 +216,15 @@ it('backs up `--log` while the catalog cannot list the logs', async () => {
   expect(result).toMatchObject({ status: 0, err: expect.stringContaining('the settings of "a" are not updated') });
 });
 
-/** A backup of the log `m`. The next run calls `change` when it has listed the logs. */
+/** A backup of the log `m`. The next run has no cut, and calls `change` when it has listed the logs. */
 async function withChangeAfterListing(change: (cluster: Cluster) => Promise<unknown>, isListed = true) {
   const cluster = await started();
   await cluster.append('m', 'old');
   await backUp(cluster);
   const { catalog } = cluster.agent.node.logs;
   const list = catalog.list.bind(catalog);
-  // The list that a run copies is its second.
-  const spy = vi.spyOn(catalog, 'list').mockImplementationOnce(list);
-  spy.mockImplementationOnce(async (options) => {
+  withoutCuts(cluster.client);
+  vi.spyOn(catalog, 'list').mockImplementationOnce(async (options) => {
     const { logs } = await list(options);
     await change(cluster);
     // Without `m`, the page ends after `default`, and the next page starts after the new name.
@@ -243,6 +244,14 @@ it.each([
   expect(selected.err).toContain('the log "a" may lack records');
   expect(await (await restore(cluster)).valuesOf('a')).toEqual(['old']);
   await backUp(cluster);
+});
+
+it('takes a new cut if a log is renamed before it is read', async () => {
+  const cluster = await started();
+  await cluster.append('m', 'old');
+  afterNextCut(cluster.client, () => cluster.rename('m', 'a'));
+  await backUp(cluster);
+  expect(await (await restore(cluster)).valuesOf('a')).toEqual(['old']);
 });
 
 it('drops a log that is deleted before it is read', async () => {

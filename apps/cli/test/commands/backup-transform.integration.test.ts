@@ -47,7 +47,7 @@ it('a chain of transforms that runs during a backup has one result for each reco
   }
   const restored = await startedAt(join(dir, 'new'));
   await pass(restored, 'after');
-  for (const name of ['a', 'b', 'c']) expect(await valuesOf(restored, name)).toEqual(['before', 'during', 'after']);
+  for (const name of ['a', 'b', 'c']) expect(await valuesOf(restored, name)).toEqual(['before', 'after']);
 });
 
 it('keeps a cursor despite a false source header, a reset in place and a stopped log', async () => {

@@ -3,8 +3,9 @@ import { join } from 'node:path';
 import { type Agent, createTestCluster } from '@commitlog/agent';
 import { ApiChannel, ChannelCredentials, logV1 } from '@commitlog/api';
 import { type Commitlog, connect, type LogHandle, text } from '@commitlog/client';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { lastLine, scratch, typed } from '../command-line.js';
+import { afterNextCut } from '../cuts.js';
 import { oneNode } from '../one-node.js';
 import { agentAt } from '../restored-node.js';
 
@@ -183,25 +184,16 @@ describe('a backup', () => {
 
   it('does not store a log that was created during the run as the one that had its name', async () => {
     const { dir } = await scratch();
-    const { agent, client, environment } = await shared.emptied();
+    const { client, environment } = await shared.emptied();
     const fill = async (): Promise<void> => {
       await client.logs.create('orders');
       await client.log('orders').producer().append('tea');
     };
     await fill();
-    const { catalog } = agent.node.logs;
-    const list = catalog.list.bind(catalog);
-    // The list that a run copies is its second.
-    const spy = vi.spyOn(catalog, 'list').mockImplementationOnce(list);
-    spy.mockImplementationOnce(async (options) => {
-      const listed = await list(options);
-      await client.logs.delete('orders');
-      await fill();
-      return listed;
-    });
-    onTestFinished(() => spy.mockRestore());
+    afterNextCut(client, () => client.logs.delete('orders').then(fill));
     await typed(['backup', 'backup'], { cwd: dir, environment });
-    expect((await listsIn(join(dir, 'backup'))).logs.map(({ name }) => name)).toEqual(['default']);
+    const { id } = await client.logs.describe('orders');
+    expect((await listsIn(join(dir, 'backup'))).logs).toMatchObject([{ name: 'default' }, { id, directory: id }]);
   });
 
   it('brings back what HTTP clients see of streams, also from the directory of a node', async () => {

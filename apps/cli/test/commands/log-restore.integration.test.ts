@@ -8,6 +8,7 @@ import { type Commitlog, connect, type LogDescription, retryLater, text } from '
 import { nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { lastLine, scratch, typed } from '../command-line.js';
+import { withoutCuts } from '../cuts.js';
 import { startedAt } from '../restored-node.js';
 import { nodeWith } from '../team-node.js';
 
@@ -252,14 +253,18 @@ it.each([
   }
 });
 
-it('names an earlier log with the same name, and warns of transactions', async () => {
+it('names an earlier log with the same name, and warns of transactions without a cut', async () => {
   const { client, run } = await started();
+  withoutCuts(client);
   for (const name of ['orders', 'plain']) await client.logs.create(name);
   await client.logs.create('state', { compact: true });
   await client.log('plain').append('tea');
   const records = ['a', 'b', 'c'].map((key) => ({ key, value: key }));
   await client.transaction(['orders', 'state'].map((log) => ({ log, records })));
-  await run('backup backup');
+  expect(await run('backup backup')).toMatchObject({
+    status: 0,
+    err: expect.stringContaining('upgrade of the cluster'),
+  });
   await erase(client, 'orders');
   await client.logs.create('orders');
   await run('backup backup');

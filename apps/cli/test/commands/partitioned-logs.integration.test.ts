@@ -1,4 +1,3 @@
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { partitionOf } from '@commitlog/api';
 import { nodeFiles } from '@commitlog/runtime/node';
@@ -238,8 +237,6 @@ it('keeps a partitioned log through backup and restore, and selects it by name',
     await backUp('one'),
   ]).toEqual([0, 2, 0, 0]);
   await first.stop();
-  // Version 1 has no place for the hash.
-  expect(JSON.parse(await readFile(join(dir, 'all/BACKUP.json'), 'utf8'))).toMatchObject({ version: 2 });
 
   for (const source of ['all', 'one', 'data']) {
     const path = join(dir, `from-${source}`);
@@ -253,7 +250,7 @@ it('keeps a partitioned log through backup and restore, and selects it by name',
   }
 });
 
-it('restores a log that has grown during its backup', async () => {
+it('restores a log as it was before a growth during its backup, and after it', async () => {
   const { dir } = await scratch();
   const first = await startedAt(join(dir, 'data'), { bootstrap: true });
   const keys = '12345678'.split('');
@@ -277,9 +274,15 @@ it('restores a log that has grown during its backup', async () => {
     return await nodeFiles.open(path, ...how);
   };
   const world = { environment: first.environment, files: { ...nodeFiles, open } };
-  expect(await typed(['backup', join(dir, 'backup'), '--log', 'orders'], world)).toMatchObject({ status: 0 });
+  const backUp = ['backup', join(dir, 'backup'), '--log', 'orders'];
+  expect(await typed(backUp, world)).toMatchObject({ status: 0 });
+  expect(await typed(['restore', join(dir, 'backup'), join(dir, 'cut'), '--node-id', 'n1'])).toMatchObject({ err: '' });
+  const atCut = await startedAt(join(dir, 'cut'));
+  expect(await atCut.client.logs.describe('orders')).toMatchObject({ partitions: 1 });
+  expect(await valuesOf(atCut, 'orders/0')).toHaveLength(8);
+  await atCut.stop();
+  expect(await typed(backUp, world)).toMatchObject({ status: 0 });
   await first.stop();
-  expect(JSON.parse(await readFile(join(dir, 'backup/BACKUP.json'), 'utf8'))).toMatchObject({ version: 3 });
 
   for (const source of ['backup', 'data']) {
     const path = join(dir, `from-${source}`);
@@ -306,7 +309,6 @@ it('keeps the name and the settings of a Kafka topic through backup and restore'
   );
   expect(await typed(['backup', join(dir, 'backup')], { environment })).toMatchObject({ status: 0 });
   await first.stop();
-  expect(JSON.parse(await readFile(join(dir, 'backup/BACKUP.json'), 'utf8'))).toMatchObject({ version: 2 });
 
   for (const source of ['backup', 'data']) {
     const path = join(dir, `from-${source}`);

@@ -81,23 +81,13 @@ export class GroupsClient implements Groups {
     wanted: Pick<groupsV1.DescribeGroupRequest, 'omitsLag' | 'includesProgress'>,
   ): Promise<GroupDetails> {
     const group = named(name);
-    const logs: GroupLogDescription[] = [];
+    const logs: groupsV1.GroupLog[] = [];
     for (let after = ''; ;) {
       const request = { group, after, limit: pageMax, ...wanted };
       const answer = await this.#call((client, how) => client.describeGroup(request, how));
-      logs.push(...answer.logs.map(logOf));
+      logs.push(...answer.logs);
       after = answer.next;
-      if (after !== '') continue;
-      if (answer.group === undefined)
-        throw new CommitlogError('INTERNAL', 'the server sent a response without a group');
-      const members = answer.members.map(({ memberId: id, silentMs, ...member }) => ({
-        id,
-        ...member,
-        ...(silentMs !== undefined && { silentMs }),
-      }));
-      const { subscriptions, expires } = answer;
-      const optional = { ...(subscriptions.length > 0 && { subscriptions }), ...(expires && { expires }) };
-      return { ...summaryOf(answer.group), members, logs, ...optional };
+      if (after === '') return detailsOf(answer, logs);
     }
   }
 
@@ -239,6 +229,19 @@ function named(group: string): string {
   if (typeof group === 'string' && isAnyGroupName(group)) return group;
   const problem = typeof group === 'string' ? anyGroupNameProblem(group) : `expected a name, got ${inspect(group)}`;
   throw invalid(`group: ${problem}`);
+}
+
+/** @param logs those of all pages */
+export function detailsOf(answer: groupsV1.DescribeGroupResponse, logs: readonly groupsV1.GroupLog[]): GroupDetails {
+  if (answer.group === undefined) throw new CommitlogError('INTERNAL', 'the server sent a response without a group');
+  const members = answer.members.map(({ memberId: id, silentMs, ...member }) => ({
+    id,
+    ...member,
+    ...(silentMs !== undefined && { silentMs }),
+  }));
+  const { subscriptions, expires } = answer;
+  const optional = { ...(subscriptions.length > 0 && { subscriptions }), ...(expires && { expires }) };
+  return { ...summaryOf(answer.group), members, logs: logs.map(logOf), ...optional };
 }
 
 function summaryOf({ group, members, logs, createTimeMs }: groupsV1.GroupSummary): GroupSummary {

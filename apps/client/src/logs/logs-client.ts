@@ -24,6 +24,7 @@ import { requireSettings } from '../public/settings.js';
 import type { Token, TokenSettings } from '../public/tokens.js';
 import { completedChange } from './changed-settings.js';
 import { compactLogs } from './compaction-runs.js';
+import { keepCut, takeCut } from './cuts.js';
 import { grow, type PlannedChange, requireGrowth } from './growth.js';
 import {
   type ChangeRequest,
@@ -122,6 +123,14 @@ export class LogsClient implements Logs {
       yield* logs;
       after = next;
     }
+  }
+
+  takeCut({ name = '', signal }: Parameters<Logs['takeCut']>[0]): ReturnType<Logs['takeCut']> {
+    return takeCut(this.#scope, name, signal);
+  }
+
+  keepCut(id: string, logIds: readonly string[]): Promise<void> {
+    return keepCut(this.#scope, id, logIds);
   }
 
   async hasHidden(): Promise<boolean> {

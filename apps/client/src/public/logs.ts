@@ -1,3 +1,4 @@
+import type { ClusterCut } from './cut.js';
 import type { Duration } from './duration.js';
 import type { Token, TokenSettings } from './tokens.js';
 import type { BlockingTransaction } from './transactions.js';
@@ -317,6 +318,16 @@ export interface Logs {
   adopt(name: string, options: AdoptOptions): Promise<LogDescription>;
   /** The logs that this client may append to, read or manage, ordered by name. */
   list(options?: ListOptions): AsyncIterable<LogDescription>;
+  /**
+   * @internal The logs and groups at one instant. With a name, only that log or partitioned log.
+   * @returns `undefined` until the upgrade of the cluster is final
+   */
+  takeCut(options: {
+    readonly name: string | undefined;
+    readonly signal: AbortSignal;
+  }): Promise<ClusterCut | undefined>;
+  /** @internal Makes the compaction of these logs of a cut wait for another minute. */
+  keepCut(id: string, logIds: readonly string[]): Promise<void>;
   /** @internal Whether `list` omits any log. */
   hasHidden(): Promise<boolean>;
   describe(name: string): Promise<LogDetails>;

@@ -165,6 +165,8 @@ export interface RecordBatch<T> extends BatchPlace {
   readonly nextOffset: number;
   /** Set by `Reading.batches` if the log stores the batch compressed. */
   readonly isCompressed?: boolean;
+  /** @internal Only for a read with blanks: it tells which transaction a batch belongs to. */
+  readonly producerId?: number;
 }
 
 /**

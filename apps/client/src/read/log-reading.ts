@@ -1,5 +1,5 @@
 import type { BlockingTransaction } from '@commitlog/api/client';
-import { type CompactionView, isCompressed } from '@commitlog/record';
+import { type CompactionView, isCompressed, producerIdOf } from '@commitlog/record';
 import { plainOf, RecordView, RecordWalk } from '@commitlog/record/format';
 import { CommitlogError } from '../errors.js';
 import { aborted, closed, invalid } from '../failures.js';
@@ -139,7 +139,8 @@ export class LogReading<T> implements Reading<T> {
       const nextOffset = firstOffset + decoded.length;
       this.#nextOffset = nextOffset;
       const form = isCompressed(batch.bytes) && { isCompressed: true };
-      if (decoded.length > 0) yield { records: decoded, firstOffset, nextOffset, term, timeMs, ...form };
+      const origin = this.#init.withBlanks && { producerId: producerIdOf(batch.bytes) };
+      if (decoded.length > 0) yield { records: decoded, firstOffset, nextOffset, term, timeMs, ...form, ...origin };
       // Return the records before the failure first.
       if (failure !== undefined) throw failure;
     }

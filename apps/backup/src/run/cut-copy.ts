@@ -1,0 +1,68 @@
+import { ApiError } from '@commitlog/api';
+import type { Commitlog } from '@commitlog/client';
+import { untilAborted } from '@commitlog/runtime';
+import { type BackedUpLog, type BackupContents, directoriesOf } from '../backup-contents.js';
+import type { OpenBackup } from '../backup-place.js';
+import { BackupRun, type Outcome } from './backup-run.js';
+import type { RunOptions } from './cluster-backup.js';
+import { type ClusterState, stateOf } from './cluster-state.js';
+import { checkCluster, earlierEntries } from './log-identity.js';
+import type { UpdatedLog } from './log-update.js';
+
+export interface CopiedCut {
+  readonly state: ClusterState;
+  /** When the run got it, by the clock of the cluster. */
+  readonly timeMs: number;
+  /** The entries of the last run, by the id that their log has in the cluster. */
+  readonly entries: ReadonlyMap<string, BackedUpLog>;
+  readonly outcomes: ReadonlyMap<string, Outcome>;
+}
+
+interface Components extends OpenBackup {
+  readonly client: Commitlog;
+  /** Fails if no server answers. */
+  readonly askCluster: () => Promise<unknown>;
+}
+
+/** Each further cut needs only the records that were appended meanwhile, so it is quicker. */
+const cutsMax = 4;
+
+/**
+ * Takes a cut, and copies its logs. If a trim, a compaction or a deletion removes records of the
+ * cut before they are copied, it takes another one.
+ *
+ * @param backup.before the list of the last run
+ * @throws as `updateBackup` does
+ */
+export async function copyCut(
+  { before, clusterId }: { readonly before: BackupContents; readonly clusterId: string },
+  options: RunOptions,
+  components: Components,
+): Promise<CopiedCut> {
+  const { signal, repairs, clockErrorMs } = options;
+  const { client, place } = components;
+  const isSameCluster = clusterId === before.clusterId;
+  const owned = new Set(before.logs.flatMap(directoriesOf));
+  const earlier = new Map<string, UpdatedLog>();
+  for (let cuts = 1; ; cuts += 1) {
+    const state = await untilAborted(stateOf(client, before.only, signal), signal);
+    const timeMs = place.clock.wallMs() - clockErrorMs;
+    if (before.only !== undefined && state.logs.length === 0) {
+      const message = `${place.name} is the backup of "${before.only}", but this client finds no such partitioned or compacted log`;
+      throw new ApiError('LOG_NOT_FOUND', message);
+    }
+    const entries = earlierEntries(state.logs, before.logs);
+    const mayHaveGap = checkCluster(place.name, before, { clusterId, entries }) === 'accepted';
+    const isRestored = mayHaveGap && before.clusterId !== undefined && !isSameCluster;
+    const run = new BackupRun(
+      { state, entries, earlier, owned, mayHaveGap, isRestored, isSameCluster, repairs, signal },
+      { ...options, ...components },
+    );
+    await run.copy();
+    const { outcomes } = run;
+    if (cuts === cutsMax || !outcomes.values().some(({ isOvertaken }) => isOvertaken)) {
+      return { state, timeMs, entries, outcomes };
+    }
+    for (const [id, { updated }] of outcomes) if (updated !== undefined) earlier.set(id, updated);
+  }
+}
