@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type ViteUserConfig } from 'vitest/config';
-import { lateOptimization } from './scripts/kit/late-optimization.mjs';
+import { compilerOptions } from './scripts/kit/compiler-options.mjs';
 import { TestResults } from './scripts/test-runner/results.js';
 
 /** Shared test settings: tests run from source, and each suite writes its results as JSON. */
@@ -10,7 +10,7 @@ const shared: ViteUserConfig = defineConfig({
     // Both tiers: see scripts/test-runner/tiers.mjs.
     include: ['test/**/*.test.ts'],
     pool: 'forks',
-    execArgv: [lateOptimization],
+    execArgv: [...compilerOptions],
     // Loading the modules again for each test file takes longer than many of the tests.
     isolate: false,
     // Tests wait for conditions. These limits only end a test that hangs, on a busy machine, too.

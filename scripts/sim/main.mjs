@@ -3,7 +3,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { lateOptimization } from '../kit/late-optimization.mjs';
+import { compilerOptions } from '../kit/compiler-options.mjs';
 
 const [name = '', ...args] = process.argv.slice(2);
 /** @type {Record<string, string>} each simulation's folder */
@@ -26,6 +26,6 @@ if (!Object.hasOwn(folders, name)) {
   console.error(`usage: pnpm sim ${Object.keys(folders).join('|')} …   (there is no simulation of "${name}")`);
   process.exit(2);
 }
-const flags = [lateOptimization, '--conditions=@commitlog/source', '--import', 'tsx'];
+const flags = [...compilerOptions, '--conditions=@commitlog/source', '--import', 'tsx'];
 const { status } = spawnSync(process.execPath, [...flags, main, ...args], { stdio: 'inherit' });
 process.exit(status ?? 1);

@@ -15,8 +15,8 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, normalize } from 'node:path';
 import { parseArgs } from 'node:util';
+import { compilerOptions } from '../kit/compiler-options.mjs';
 import { integerFlag } from '../kit/integer-flag.mjs';
-import { lateOptimization } from '../kit/late-optimization.mjs';
 import { testSeed } from '../kit/seed.mjs';
 import { temporaryDirectory } from '../kit/temporary.mjs';
 import { root, testedFolders } from '../workspace.mjs';
@@ -54,7 +54,7 @@ async function run(...projects) {
     ...projects.map((name) => `--project=${name}`),
   ];
   // With a terminal as their output, both runs would redraw it.
-  const child = spawn(process.execPath, [lateOptimization, join(root, 'node_modules/vitest/vitest.mjs'), ...args], {
+  const child = spawn(process.execPath, [...compilerOptions, join(root, 'node_modules/vitest/vitest.mjs'), ...args], {
     cwd: root,
     env,
     stdio: ['ignore', 'pipe', 'inherit'],
