@@ -167,7 +167,7 @@ export class ClusterNode implements ClientServices {
     this.batchBytesMax = () => batchBytesMaxUnder(log.metadata, founding);
 
     this.#cuts = new NodeCuts({
-      groups: () => [[defaultLog, log], ...this.logs.replicas.groups().map(([{ id }, group]) => [id, group] as const)],
+      groups: () => [[{ id: defaultLog, name: defaultLog }, log], ...this.logs.replicas.groups()],
       holdAppends: (isHeld) => this.broker.holdAppends(isHeld),
       clock,
     });

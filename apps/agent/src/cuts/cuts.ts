@@ -1,5 +1,6 @@
 import { ApiError, defaultLog, type logsV1, requireLogName } from '@commitlog/api';
 import { type Features, type inspectionV1, upgradeAdvice } from '@commitlog/api/peer';
+import { subjectOf } from '@commitlog/auth/server';
 import { type Broker, type Caller, type Permissions, withCatalog } from '@commitlog/broker';
 import {
   type Catalog,
@@ -11,7 +12,7 @@ import {
 } from '@commitlog/catalog';
 import type { CopiedGroups } from '@commitlog/groups';
 import type { StoreCopy } from '@commitlog/kv';
-import { type Clock, type Random, sleep, TaskLimit, visitInTurns } from '@commitlog/runtime';
+import { type Clock, type Random, sleep, TaskLimit, untilAborted, visitInTurns, withTimeout } from '@commitlog/runtime';
 import { CutEnds } from './cut-ends.js';
 import { askEach, type CutNode } from './cut-nodes.js';
 
@@ -48,12 +49,16 @@ interface Request {
 
 /** The wait before each further attempt. Together, they outlast an election. */
 const againMs = [250, 500, 1000, 2000] as const;
+/** No attempt begins after this time, so that the caller still gets an answer. */
+const attemptsMsMax = 30_000;
+/** A caller that reads more slowly holds up the next call of its subject for too long. */
+const sendMsMax = 60_000;
 /** The longest pause of the first attempt, and of any. */
 const holdMs = { first: 1000, max: 4000 } as const;
 /** After a pause, this node waits this many times as long before it begins another one. */
 const restFactor = 9;
-/** A cut for a caller with more names pauses only these. The ends of idle logs need no pause. */
-const nameBytesMax = 2 ** 20;
+/** Size of the names that a cut concerns, unless it has all logs. 50,000 usual ones fit. */
+const nameBytesMax = 4 * 2 ** 20;
 
 /**
  * Takes cuts for backups (docs/internals/backup-cut.md). All nodes pause their appends and read the
@@ -62,14 +67,40 @@ const nameBytesMax = 2 ** 20;
 export class Cuts {
   readonly #with: CutsComponents;
   readonly #turns: TaskLimit = new TaskLimit(1);
+  /** The last call of each subject that has one. It never rejects. */
+  readonly #lastCalls: Map<string, Promise<unknown>> = new Map();
   #restUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(components: CutsComponents) {
     this.#with = components;
   }
 
+  /**
+   * Takes a cut, and passes it on. A subject's calls run one after the other, so that it can neither
+   * fill the memory with copies of the store, nor keep others from their turns.
+   */
+  async serve(name: string, caller: Caller, send: (cut: Cut) => Promise<void>): Promise<void> {
+    const subject = subjectOf(caller.principal);
+    const call = (this.#lastCalls.get(subject) ?? Promise.resolve()).then(async () => {
+      const cut = await this.#take(name, caller);
+      const reason = (): ApiError => new ApiError('DEADLINE_EXCEEDED', `the cut was not read within ${sendMsMax} ms`);
+      await withTimeout({ timeoutMs: sendMsMax, reason }, this.#with.clock, (late) => untilAborted(send(cut), late));
+    });
+    // The caller gets the error.
+    const ended = call.catch(() => {});
+    this.#lastCalls.set(subject, ended);
+    await ended;
+    if (this.#lastCalls.get(subject) === ended) this.#lastCalls.delete(subject);
+    await call;
+  }
+
+  async keep(request: inspectionV1.KeepCutRequest): Promise<void> {
+    await askEach(this.#with.nodes(), (node) => node.keep(request));
+  }
+
   /** @returns the first whole cut, or else the last attempt */
-  async take(name: string, caller: Caller): Promise<Cut> {
+  async #take(name: string, caller: Caller): Promise<Cut> {
+    caller.signal.throwIfAborted();
     const { broker, features, clock, random } = this.#with;
     if (name !== '') requireLogName(name);
     if (!features.has('backupCuts')) {
@@ -77,20 +108,18 @@ export class Cuts {
       throw new ApiError('FAILED_PRECONDITION', message);
     }
     const request = { id: random.bytes(16).toHex(), name, caller, permissions: broker.session(caller).permissions };
+    const lastMs = clock.monotonicMs() + attemptsMsMax;
     try {
       for (let attempt = 1; ; attempt += 1) {
         const cut = await withCatalog(() => this.#attempt(attempt, request));
-        if (cut.isWhole || attempt > againMs.length) return cut;
+        const isLate = Math.max(clock.monotonicMs(), this.#restUntilMs) > lastMs;
+        if (cut.isWhole || attempt > againMs.length || isLate) return cut;
         await sleep(againMs[attempt - 1]!, clock, caller.signal);
       }
     } catch (error) {
       await this.keep({ cutId: request.id, logIds: [] });
       throw error;
     }
-  }
-
-  async keep(request: inspectionV1.KeepCutRequest): Promise<void> {
-    await askEach(this.#with.nodes(), (node) => node.keep(request));
   }
 
   async #attempt(attempt: number, request: Request): Promise<Cut> {
@@ -101,7 +130,9 @@ export class Cuts {
     const { copy, released } = await this.#turns.run(async () => {
       await sleep(Math.max(this.#restUntilMs - this.#with.clock.monotonicMs(), 0), this.#with.clock, signal);
       signal.throwIfAborted();
-      const ready = await askEach(this.#with.nodes(), (node) => node.begin({ cutId, ...concerned }));
+      const nodes = concerned.hasAll || concerned.logs.length > 0 ? this.#with.nodes() : [];
+      const subject = subjectOf(caller.principal);
+      const ready = await askEach(nodes, (node) => node.begin({ cutId, subject, ...concerned }));
       return await this.#copyInPause([...ready.keys()], { cutId, attempt }, signal);
     });
     return await this.#cutOf(copy, new CutEnds([...(await released).values()].flat()), request);
@@ -130,7 +161,7 @@ export class Cuts {
   async #concerned(
     copy: StoreCopy,
     { name, permissions }: Request,
-  ): Promise<Omit<inspectionV1.BeginCutRequest, 'cutId'>> {
+  ): Promise<Omit<inspectionV1.BeginCutRequest, 'cutId' | 'subject'>> {
     const logs: string[] = [];
     let [hasAll, bytes] = [name === '', 0];
     const add = (log: string): void => {

@@ -1,14 +1,17 @@
 import { ApiError } from '@commitlog/api';
 import type { inspectionV1 } from '@commitlog/api/peer';
 import type { Broker, CatalogLog } from '@commitlog/broker';
-import { Hold, type HoldComponents } from './hold.js';
+import { Hold, type HoldComponents, type OwnedGroup } from './hold.js';
 
-export interface NodeCutsComponents extends Omit<HoldComponents, 'pauseAppends'> {
+export interface NodeCutsComponents extends Pick<HoldComponents, 'clock'> {
+  /** The Raft groups on this node, with the logs or carriers that they belong to. */
+  readonly groups: () => Iterable<readonly [Pick<CatalogLog, 'id' | 'name' | 'isCarrier'>, OwnedGroup[1]]>;
   readonly holdAppends: Broker['holdAppends'];
 }
 
 /** A cut whose backup may still be copying. */
 interface Cut {
+  readonly subject: string;
   readonly concerns: (log: string) => boolean;
   /** The ids of the logs that are still to be copied. Default: all. */
   uncopied?: ReadonlySet<string>;
@@ -19,13 +22,17 @@ interface Cut {
 
 /** How long a node remembers a cut after its last call. A killed backup cannot end it. */
 const keptMs = 60_000;
-/** The oldest cut makes room. Its backup may then need another one. */
-const cutsMax = 64;
+/** For each subject. Its oldest cut makes room, whose backup may then need another one. */
+const cutsMax = 8;
+/** A compaction erases values, so no reader may delay it for longer, also not with many cuts. */
+const postponedMsMax = 3_600_000;
 
 /** This node's part in the cuts that any node takes. */
 export class NodeCuts {
   readonly #with: NodeCutsComponents;
   readonly #cuts: Map<string, Cut> = new Map();
+  /** Since when each compacted log was needed without a break, by its id. */
+  readonly #neededSinceMs: Map<string, number> = new Map();
 
   constructor(components: NodeCutsComponents) {
     this.#with = components;
@@ -34,21 +41,35 @@ export class NodeCuts {
   /** Whether a compaction could replace a value that a backup has yet to copy. */
   needs({ id, name }: Pick<CatalogLog, 'id' | 'name'>): boolean {
     this.#forgetOld();
-    return this.#cuts.values().some(({ concerns, uncopied }) => concerns(name) && (uncopied?.has(id) ?? true));
+    if (this.#cuts.values().some(({ concerns, uncopied }) => concerns(name) && (uncopied?.has(id) ?? true))) {
+      return this.#nowMs - this.#neededSinceMs.getOrInsert(id, this.#nowMs) < postponedMsMax;
+    }
+    this.#neededSinceMs.delete(id);
+    return false;
   }
 
-  begin({ cutId, hasAll, logs }: inspectionV1.BeginCutRequest): void {
+  begin({ cutId, subject, hasAll, logs }: inspectionV1.BeginCutRequest): void {
     const names = new Set(logs);
     this.#forget(cutId);
-    this.#cuts.set(cutId, { concerns: (log) => hasAll || names.has(log), untilMs: this.#nowMs + keptMs });
     this.#forgetOld();
+    const own = [...this.#cuts].filter(([, cut]) => cut.subject === subject);
+    if (own.length >= cutsMax) this.#forget(own[0]![0]);
+    this.#cuts.set(cutId, { subject, concerns: (log) => hasAll || names.has(log), untilMs: this.#nowMs + keptMs });
   }
 
   async hold({ cutId, attempt: number, holdMs }: inspectionV1.HoldAppendsRequest): Promise<void> {
     const cut = this.#cuts.get(cutId);
     if (cut === undefined) throw unknownCut();
     cut.attempt?.hold.end();
-    const hold = new Hold(holdMs, { ...this.#with, pauseAppends: () => this.#with.holdAppends(cut.concerns) });
+    const { groups, holdAppends, clock } = this.#with;
+    const hold = new Hold(holdMs, {
+      groups: () =>
+        [...groups()].flatMap(([{ id, name, isCarrier }, group]) =>
+          isCarrier || cut.concerns(name) ? [[id, group]] : [],
+        ),
+      pauseAppends: () => holdAppends(cut.concerns),
+      clock,
+    });
     cut.attempt = { number, hold };
     await hold.readEnds();
   }
@@ -62,14 +83,14 @@ export class NodeCuts {
     return await hold.release();
   }
 
-  /** Never adds a log, because the caller's permissions were checked only at the beginning. */
+  /** Needs no permission, because it only ever frees logs of a cut. */
   keep({ cutId, logIds }: inspectionV1.KeepCutRequest): void {
     this.#forgetOld();
     const cut = this.#cuts.get(cutId);
     if (cut === undefined) return;
-    cut.uncopied = new Set(logIds);
+    cut.uncopied = cut.uncopied?.intersection(new Set(logIds)) ?? new Set(logIds);
     cut.untilMs = this.#nowMs + keptMs;
-    if (logIds.length === 0) this.#forget(cutId);
+    if (cut.uncopied.size === 0) this.#forget(cutId);
   }
 
   get #nowMs(): number {
@@ -77,9 +98,7 @@ export class NodeCuts {
   }
 
   #forgetOld(): void {
-    for (const [id, { untilMs }] of this.#cuts) {
-      if (untilMs <= this.#nowMs || this.#cuts.size > cutsMax) this.#forget(id);
-    }
+    for (const [id, { untilMs }] of this.#cuts) if (untilMs <= this.#nowMs) this.#forget(id);
   }
 
   #forget(id: string): void {

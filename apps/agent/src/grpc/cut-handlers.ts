@@ -1,18 +1,18 @@
-import type { Handlers, logsV1 } from '@commitlog/api';
+import type { Handlers, logsV1, Principal } from '@commitlog/api';
 import { logsMax } from '@commitlog/catalog';
 import { type Clock, Pace } from '@commitlog/runtime';
-import type { Cuts } from '../cuts/cuts.js';
+import type { Cut, Cuts } from '../cuts/cuts.js';
 import { described, describedPartitioned } from './log-descriptions.js';
 
 export interface CutHandlersComponents {
-  readonly cuts: Pick<Cuts, 'take' | 'keep'>;
+  readonly cuts: Pick<Cuts, 'serve' | 'keep'>;
   readonly clock: Clock;
 }
 
 /** Number of logs in one response. */
 const pageLogs = 250;
-/** Number of groups that are described without a pause. Each may look at all logs. */
-const groupsPerTurn = 10;
+/** Number of responses without a pause. The description of a group may look at all logs. */
+const responsesPerTurn = 10;
 const idPattern = /^[\w-]{1,64}$/;
 
 /** The calls of `log.v1.Logs` with which a backup takes a cut. */
@@ -21,32 +21,14 @@ export function cutHandlers({
   clock,
 }: CutHandlersComponents): Pick<Handlers<typeof logsV1.LogsDefinition>, 'takeCut' | 'keepCut'> {
   return {
-    async takeCut({ name }, context, responses) {
-      const { principal } = context;
-      const { id: cutId, logs, partitioned, hasHiddenLogs, groups } = await cuts.take(name, context);
-      const hasHiddenGroups = name === '' && groups.hasHidden(principal);
-      const pace = new Pace({ clock }, groupsPerTurn);
-      const write = async (part: Partial<logsV1.TakeCutResponse>): Promise<void> => {
-        await responses.write({
-          cutId,
-          logs: [],
-          partitioned: [],
-          groups: [],
-          hasHiddenLogs,
-          hasHiddenGroups,
-          ...part,
-        });
-        await pace.next();
-      };
-      await write({});
-      for (let at = 0; at < logs.length; at += pageLogs) {
-        await write({ logs: logs.slice(at, at + pageLogs).map(({ log, end }) => ({ log: described(log), end })) });
-      }
-      for (let at = 0; at < partitioned.length; at += pageLogs) {
-        await write({ partitioned: partitioned.slice(at, at + pageLogs).map(describedPartitioned) });
-      }
-      if (name === '') for (const group of groups.describe(principal)) await write({ groups: [group] });
-    },
+    takeCut: ({ name }, context, responses) =>
+      cuts.serve(name, context, async (cut) => {
+        const pace = new Pace({ clock }, responsesPerTurn);
+        for (const response of responsesOf(cut, name === '' ? context.principal : undefined)) {
+          await responses.write(response);
+          await pace.next();
+        }
+      }),
 
     async keepCut({ cutId, logIds }) {
       // No log has another id, and the nodes keep this list in memory.
@@ -54,4 +36,21 @@ export function cutHandlers({
       return {};
     },
   };
+}
+
+/** @param viewer who gets the groups that it may see. Default: no groups */
+function* responsesOf(
+  { id: cutId, logs, partitioned, hasHiddenLogs, groups }: Cut,
+  viewer: Principal | undefined,
+): Generator<logsV1.TakeCutResponse, void, undefined> {
+  const hasHiddenGroups = viewer !== undefined && groups.hasHidden(viewer);
+  const empty = { cutId, logs: [], partitioned: [], groups: [], hasHiddenLogs, hasHiddenGroups };
+  yield empty;
+  for (let at = 0; at < logs.length; at += pageLogs) {
+    yield { ...empty, logs: logs.slice(at, at + pageLogs).map(({ log, end }) => ({ log: described(log), end })) };
+  }
+  for (let at = 0; at < partitioned.length; at += pageLogs) {
+    yield { ...empty, partitioned: partitioned.slice(at, at + pageLogs).map(describedPartitioned) };
+  }
+  if (viewer !== undefined) for (const group of groups.describe(viewer)) yield { ...empty, groups: [group] };
 }

@@ -34,13 +34,13 @@ function node() {
   const holds = new Set<(log: string) => boolean>();
   const cuts = new NodeCuts({
     clock,
-    groups: () => [['carrier', group] as unknown as OwnedGroup],
+    groups: () => [[{ id: 'carrier', name: '', isCarrier: true }, group as unknown as OwnedGroup[1]]],
     holdAppends(isHeld) {
       holds.add(isHeld);
       return () => void holds.delete(isHeld);
     },
   });
-  cuts.begin({ cutId: 'cut', hasAll: false, logs: ['orders'] });
+  cuts.begin({ cutId: 'cut', subject: 'ann', hasAll: false, logs: ['orders'] });
   const isHeld = (log: string) => [...holds].some((each) => each(log));
   const released = async (log: Partial<CatalogLog> = {}, isCommitted = false) => {
     const listed = { id: 'orders', state: 'active', carrier: 'carrier', ...log } as CatalogLog;
@@ -123,6 +123,27 @@ it('postpones compaction only for the uncopied logs of a cut, and for a minute',
   cuts.keep({ cutId: 'cut', logIds: ['others'] });
   expect(needed()).toEqual([]);
   cuts.keep({ cutId: 'cut', logIds: ['orders'] });
+  expect(needed()).toEqual([]);
+  cuts.begin({ cutId: 'killed', subject: 'ann', hasAll: true, logs: [] });
   advance(60_000);
   expect(needed()).toEqual([]);
+});
+
+it('postpones a compaction for at most an hour, however many cuts follow each other', () => {
+  const { cuts, advance } = node();
+  const answers = Array.from({ length: 130 }, (_, at) => {
+    cuts.begin({ cutId: `${at}`, subject: 'ann', hasAll: true, logs: [] });
+    const isNeeded = cuts.needs({ id: 'orders', name: 'orders' });
+    advance(30_000);
+    return isNeeded;
+  });
+  expect([answers.lastIndexOf(true), answers.indexOf(false)]).toEqual([119, 120]);
+});
+
+it("keeps a cut while another subject's cuts displace each other", () => {
+  const { cuts } = node();
+  for (let at = 0; at < 100; at += 1)
+    cuts.begin({ cutId: `${at}`, subject: 'bob', hasAll: false, logs: [`log-${at}`] });
+  const needed = ['orders', 'log-0', 'log-99'].filter((name) => cuts.needs({ id: name, name }));
+  expect(needed).toEqual(['orders', 'log-99']);
 });

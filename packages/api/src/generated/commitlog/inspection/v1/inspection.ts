@@ -199,6 +199,8 @@ export interface BeginCutRequest {
   hasAll: boolean;
   /** Without `has_all`, the names of the logs. */
   logs: string[];
+  /** Of the caller. A node remembers a limited number of cuts for each. */
+  subject: string;
 }
 
 export interface BeginCutResponse {
@@ -2069,7 +2071,7 @@ export const SubjectPause: MessageFns<SubjectPause> = {
 };
 
 function createBaseBeginCutRequest(): BeginCutRequest {
-  return { cutId: "", hasAll: false, logs: [] };
+  return { cutId: "", hasAll: false, logs: [], subject: "" };
 }
 
 export const BeginCutRequest: MessageFns<BeginCutRequest> = {
@@ -2082,6 +2084,9 @@ export const BeginCutRequest: MessageFns<BeginCutRequest> = {
     }
     for (const v of message.logs) {
       writer.uint32(26).string(v!);
+    }
+    if (message.subject !== "") {
+      writer.uint32(34).string(message.subject);
     }
     return writer;
   },
@@ -2123,6 +2128,14 @@ export const BeginCutRequest: MessageFns<BeginCutRequest> = {
             message.logs.push(reader.string());
             continue;
           }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.subject = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2143,6 +2156,7 @@ export const BeginCutRequest: MessageFns<BeginCutRequest> = {
     message.cutId = object.cutId ?? "";
     message.hasAll = object.hasAll ?? false;
     message.logs = object.logs?.map((e) => e) || [];
+    message.subject = object.subject ?? "";
     return message;
   },
 };
