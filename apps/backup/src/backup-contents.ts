@@ -40,8 +40,11 @@ export interface BackedUpLog
   readonly hasTransactions?: boolean;
   /** The batches of the transactions that were undecided at the cut. A restore blanks them. */
   readonly undecided?: readonly BatchRange[];
-  /** Whether any point has had such batches in this copy. A log restored from there lacks them. */
-  readonly hadUndecided?: boolean;
+  /**
+   * Once a log has had transactions: the ids of its cluster and of itself. Only that log continues
+   * this copy, because a restored one may differ in which records are blanks.
+   */
+  readonly boundTo?: string;
   /** The version of the log at the cut, and the number of records in its copy, if that is sound. */
   readonly copied?: { readonly version: string; readonly records: number };
   /** Whether the run could not read the log to its end. */
@@ -228,8 +231,8 @@ export function ownStartOf({ fork }: Pick<BackedUpLog, 'fork'>): number {
 }
 
 /** A reader refuses an unknown version, because it would drop settings, or restore wrong records. */
-function versionFor({ name, partition, compaction, kafka, unreadable, hasBlanks, hadUndecided }: BackedUpLog): number {
-  if (hadUndecided) return 5;
+function versionFor({ name, partition, compaction, kafka, unreadable, hasBlanks, undecided }: BackedUpLog): number {
+  if (undecided !== undefined) return 5;
   if (unreadable !== undefined || hasBlanks) return 4;
   if (hasHyphenPart(name) || partition?.earlierPartitions !== undefined) return 3;
   const isClassic =

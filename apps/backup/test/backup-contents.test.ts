@@ -18,7 +18,7 @@ it.each<[number, Partial<BackedUpLog>, boolean?]>([
   [2, { name: `_${'x'.repeat(248)}` }],
   [3, { partition: { ...partition, earlierPartitions: [1] } }],
   [4, { hasBlanks: true }],
-  [5, { hadUndecided: true }],
+  [5, { undecided: [[0, 1]] }],
   [5, {}, true],
 ])('gives a list the version %i, which only its readers accept (%#)', (version, log, isCut) => {
   expect(storedContents({ logs: [{ ...orders, ...log }], groups: [], isCut }).version).toBe(version);

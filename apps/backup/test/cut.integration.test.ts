@@ -109,18 +109,23 @@ describe.each<[string, NewLogSettings]>([
     expect(await restored(place, log, timeMs)).toEqual(['first', 'between']);
   });
 
-  it('does not get an undecided transaction back from its copy after a restore', async () => {
+  it('gets a new copy after a restore that has another outcome of a transaction', async () => {
     const [place, log] = [await newPlace(), await created('revived')];
     const transaction = await begin(log);
     await transaction.add('undecided');
     await append(log, 'last');
     afterCuts(async (cuts) => cuts === 1 && (await transaction.mark('commit')));
     const { timeMs } = await backUp(place, client);
-    await backUp(place, client);
-    await client.logs.delete(log);
-    await restoreLog(place, client, { name: log, atMs: timeMs });
-    await backUp(place, client);
-    expect(await restored(place, log)).toEqual(['first', 'last']);
+    const later = await backUp(place, client);
+    for (const [atMs, values] of [
+      [timeMs, ['first', 'last']],
+      [later.timeMs, ['first', 'undecided', 'last']],
+    ] as const) {
+      await client.logs.delete(log);
+      await restoreLog(place, client, { name: log, atMs });
+      await backUp(place, client);
+      expect(await restored(place, log)).toEqual(values);
+    }
   });
 
   it('gets a new cut if it is trimmed before its copy', async () => {
@@ -171,6 +176,39 @@ it('takes a new cut after a compaction that was not postponed, but only three ti
   expect(await backUp(place, client)).toMatchObject({ isCut: false, failures: [] });
   expect(cuts).toHaveBeenCalledTimes(2 + 4);
   expect(await restored(place, 'stock')).toEqual(['6']);
+});
+
+it('leaves out a log that is deleted after the last cut, and says so', async () => {
+  const place = await newPlace();
+  const create = (count: number) => client.logs.create(`brief-${count}`).then(() => append(`brief-${count}`, 'x'));
+  await create(1);
+  afterCuts((count) => client.logs.delete(`brief-${count}`).then(() => create(count + 1)));
+  const onWarning = vi.fn<(message: string) => void>();
+  expect(await backUp(place, client, { onWarning })).toMatchObject({ isCut: true, failures: [] });
+  expect(onWarning.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/deleted before.*brief-4/s)]);
+});
+
+it('without a cut, lets no restore move a cursor past a dead letter that it lacks', async () => {
+  const place = await newPlace();
+  const { id } = await client.logs.create('jobs');
+  await append('jobs', 'poison');
+  await client.groups.reset('work', { logs: ['jobs'], to: 'start' });
+  const epochs = async () => (await place.contents())!.groups.find(({ name }) => name === 'work')!.resetEpochs;
+  vi.spyOn(Object.getPrototypeOf(client.logs) as Commitlog['logs'], 'takeCut').mockResolvedValue(undefined);
+  await backUp(place, client);
+  expect(await epochs()).toHaveProperty(id);
+
+  const open = Reflect.get(DirectoryChange.prototype, 'open');
+  vi.spyOn(DirectoryChange.prototype, 'open').mockImplementationOnce(async function (this: DirectoryChange, copy) {
+    const deadLetter = vi.fn<() => void>();
+    const worker = client.consumer({ group: 'work', logs: 'jobs', maxAttempts: 1, on: { error() {}, deadLetter } });
+    void worker.run(() => Promise.reject(new Error('poison')));
+    await vi.waitUntil(() => deadLetter.mock.calls.length, patiently);
+    await worker.close();
+    return await open.call(this, copy);
+  });
+  await backUp(place, client);
+  expect(await epochs()).toEqual({});
 });
 
 it('has whole transactions and no effect without its cause, while writers go on', async () => {

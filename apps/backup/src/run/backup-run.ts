@@ -24,11 +24,14 @@ export interface Outcome {
 }
 
 interface Settings extends Pick<LogToUpdate, 'owned' | 'mayHaveGap' | 'isRestored' | 'isSameCluster' | 'signal'> {
+  readonly clusterId: string;
   readonly state: ClusterState;
   /** The entries of the last run, by the id that their log has in the cluster. */
   readonly entries: ReadonlyMap<string, BackedUpLog>;
   /** What this run has copied for an earlier cut, by the id of the log. */
   readonly earlier: ReadonlyMap<string, UpdatedLog>;
+  /** The ids of the logs that have overtaken an earlier cut of this run. */
+  readonly overtaking: ReadonlySet<string>;
   readonly repairs: boolean;
 }
 
@@ -120,10 +123,13 @@ export class BackupRun {
       const isKnown = log.state === 'created' || (needsQuorum && this.#atCut.has(log.id));
       if (isKnown || (await this.#isReadable(log, needsQuorum))) readable.add(log);
     });
-    // Compacted logs come first, because their compaction waits. The logs that wait for a
-    // transaction come last, so that they do not hold up the others.
-    const rankOf = ({ id, compaction }: LogDescription): number =>
-      this.#ends.get(id)?.isBlocked ? 2 : Number(compaction === undefined);
+    const rankOf = ({ id, compaction }: LogDescription): number => {
+      // These wait for a transaction, and must not hold up the others.
+      if (this.#ends.get(id)?.isBlocked) return 3;
+      if (this.#settings.overtaking.has(id)) return 0;
+      // Their compaction waits.
+      return compaction === undefined ? 2 : 1;
+    };
     const ordered = logs.toSorted((one, other) => rankOf(one) - rankOf(other));
     // `default` first, because it shows whether the backup belongs to this cluster.
     for (const isDefault of [true, false]) {
@@ -185,19 +191,23 @@ export class BackupRun {
       repairs: this.#settings.repairs && outcome.updated === undefined,
     };
     const now = await updateLog(toUpdate, this.#with);
-    const copied = old?.hadUndecided ? { ...now, entry: { ...now.entry, hadUndecided: true } } : now;
+    const isBound = now.entry.hasTransactions || (old ?? this.#settings.entries.get(log.id))?.boundTo !== undefined;
+    const copied = isBound ? { ...now, entry: { ...now.entry, boundTo: this.#identityOf(log) } } : now;
     const exact = log.state === 'created' ? copied : atCut?.entryOf(copied);
     outcome.updated = this.#withEarlier(exact ?? copied);
     if (atCut !== undefined) outcome[exact === undefined ? 'isOvertaken' : 'isAtCut'] = true;
   }
 
   /** The entry whose copy a log may continue. */
-  #entryOf({ id }: LogDescription): BackedUpLog | undefined {
-    const { earlier, entries, isSameCluster } = this.#settings;
-    const last = entries.get(id);
-    // A restored log may have blanks where that copy has the records of a transaction.
-    const mayDiffer = last?.hadUndecided && !(isSameCluster && last.id === id);
-    return earlier.get(id)?.entry ?? (mayDiffer ? undefined : last);
+  #entryOf(log: LogDescription): BackedUpLog | undefined {
+    const { earlier, entries } = this.#settings;
+    const last = earlier.get(log.id)?.entry ?? entries.get(log.id);
+    return last?.boundTo === undefined || last.boundTo === this.#identityOf(log) ? last : undefined;
+  }
+
+  /** `default` has the same id in every cluster. */
+  #identityOf({ id }: LogDescription): string {
+    return `${this.#settings.clusterId} ${id}`;
   }
 
   #withEarlier(now: UpdatedLog): UpdatedLog {

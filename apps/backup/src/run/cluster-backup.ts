@@ -5,6 +5,7 @@ import { requireDistinct, unreadableText } from '../backup-check.js';
 import { type BackedUpGroup, type BackedUpLog, type BackupContents, listName } from '../backup-contents.js';
 import type { OpenBackup } from '../backup-place.js';
 import { BackupError, type ExpectedError } from '../errors.js';
+import { listed as listedWarnings } from '../words.js';
 import type { Outcome } from './backup-run.js';
 import { logsOf } from './cluster-state.js';
 import { copyCut } from './cut-copy.js';
@@ -16,6 +17,7 @@ import {
   withEarlierCursors,
   withoutLostDeadLetters,
 } from './group-cursors.js';
+import { lateLetterLogs } from './late-letters.js';
 import { recordsOf } from './log-at-cut.js';
 import { entryIds, requireOwnBackup, withSourceIds } from './log-identity.js';
 import { settingsOf, type UpdatedLog } from './log-update.js';
@@ -101,7 +103,12 @@ export async function updateBackup(
   const idOf = entryIds(contents, entries);
   const withIds = (group: BackedUpGroup): BackedUpGroup => withCursorIds(group, idOf);
   const outcomes = [...copied.outcomes.values()];
-  const current = withoutLostDeadLetters(groups, outcomes).map(withIds);
+  // The last cut also counts without the logs that were deleted before their copy.
+  const deleted = outcomes.filter(({ error, isOvertaken }) => isOvertaken && error?.code === 'LOG_NOT_FOUND');
+  const isAtCut = outcomes.filter((outcome) => outcome.isAtCut).length + deleted.length === outcomes.length;
+  const needsNoLetters = groups.length === 0 || (isAtCut && deleted.length === 0);
+  const late = needsNoLetters ? [] : await answerTo(lateLetterLogs(copied.outcomes, client, signal));
+  const current = withoutLostDeadLetters(groups, late).map(withIds);
   const earlier = before.groups.map(withIds);
   const saved =
     failures.length === 0
@@ -111,7 +118,13 @@ export async function updateBackup(
   const hasFailures = failures.length + deniedGroups.length > 0 || contents.some(({ unreadable }) => unreadable);
   const isIncomplete = hasFailures || hidden.logs || hidden.groups;
   for (const log of contents) if (log.unreadable) options.onWarning(`the backup of ${unreadableText(log)}`);
-  const isCut = !hasFailures && outcomes.every(({ isAtCut }) => isAtCut);
+  const isCut = isAtCut && !hasFailures;
+  const gone = deleted.flatMap(({ log }) => (contents.some(({ id }) => id === log.id) ? [] : log.name));
+  listedWarnings(
+    'these logs were deleted before the run could copy them',
+    gone,
+    'The restore point lacks them.',
+  ).forEach(options.onWarning);
   const after = {
     isCut: isCut || undefined,
     timeMs: isCut ? copied.timeMs : undefined,

@@ -44,6 +44,7 @@ export async function copyCut(
   const isSameCluster = clusterId === before.clusterId;
   const owned = new Set(before.logs.flatMap(directoriesOf));
   const earlier = new Map<string, UpdatedLog>();
+  const overtaking = new Set<string>();
   for (let cuts = 1; ; cuts += 1) {
     const state = await untilAborted(stateOf(client, before.only, signal), signal);
     const timeMs = place.clock.wallMs() - clockErrorMs;
@@ -55,7 +56,7 @@ export async function copyCut(
     const mayHaveGap = checkCluster(place.name, before, { clusterId, entries }) === 'accepted';
     const isRestored = mayHaveGap && before.clusterId !== undefined && !isSameCluster;
     const run = new BackupRun(
-      { state, entries, earlier, owned, mayHaveGap, isRestored, isSameCluster, repairs, signal },
+      { clusterId, state, entries, earlier, overtaking, owned, mayHaveGap, isRestored, isSameCluster, repairs, signal },
       { ...options, ...components },
     );
     await run.copy();
@@ -63,6 +64,9 @@ export async function copyCut(
     if (cuts === cutsMax || !outcomes.values().some(({ isOvertaken }) => isOvertaken)) {
       return { state, timeMs, entries, outcomes };
     }
-    for (const [id, { updated }] of outcomes) if (updated !== undefined) earlier.set(id, updated);
+    for (const [id, { updated, isOvertaken }] of outcomes) {
+      if (updated !== undefined) earlier.set(id, updated);
+      if (isOvertaken) overtaking.add(id);
+    }
   }
 }

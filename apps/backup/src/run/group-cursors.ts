@@ -79,13 +79,16 @@ export function backedUpGroup({ name, createTimeMs, ...described }: GroupDetails
   };
 }
 
-/** Keeps a restore from moving a cursor past records whose dead letters were not copied. */
+/**
+ * Keeps a restore from moving a cursor past records whose dead letters were not copied.
+ *
+ * @param lost the dead-letter logs that may have more records than their copies
+ */
 export function withoutLostDeadLetters(
   groups: readonly BackedUpGroup[],
-  outcomes: readonly Outcome[],
+  lost: readonly LogDescription[],
 ): readonly BackedUpGroup[] {
-  const lost = outcomes.filter(({ error, log }) => error !== undefined && log.deadLettersOf !== undefined);
-  const inputs = new Set(lost.flatMap(({ log }) => [log.deadLettersOf, log.id]));
+  const inputs = new Set(lost.flatMap((log) => [log.deadLettersOf, log.id]));
   return groups.map(({ resetEpochs = {}, ...group }) => {
     return { ...group, resetEpochs: Object.fromEntries(Object.entries(resetEpochs).filter(([id]) => !inputs.has(id))) };
   });

@@ -44,7 +44,7 @@ export class LogAtCut {
         firstOffset: Math.min(entry.firstOffset ?? 0, Math.max(startOffset, firstOffset)),
         nextOffset: endOffset,
         ...(isClosed && { isClosed }),
-        ...(undecided.length > 0 && { undecided, hadUndecided: true }),
+        ...(undecided.length > 0 && { undecided }),
         ...(isSound && { copied: { version, records } }),
       },
     };
@@ -67,7 +67,7 @@ export class LogAtCut {
 /** The part of an entry that describes its records. */
 export function recordsOf(entry: BackedUpLog): Pick<BackedUpLog, 'nextOffset' | 'term'> & Partial<BackedUpLog> {
   const { directory, unreadable, firstOffset, nextOffset, term, isClosed, hasBlanks, hasTransactions } = entry;
-  const { series, generation, undecided, hadUndecided } = entry;
+  const { series, generation, undecided, boundTo } = entry;
   return {
     ...(directory !== undefined && { directory, series, generation, firstOffset, unreadable }),
     nextOffset,
@@ -76,6 +76,6 @@ export function recordsOf(entry: BackedUpLog): Pick<BackedUpLog, 'nextOffset' | 
     ...(hasBlanks && { hasBlanks }),
     ...(hasTransactions && { hasTransactions }),
     ...(undecided && { undecided }),
-    ...(hadUndecided && { hadUndecided }),
+    ...(boundTo !== undefined && { boundTo }),
   };
 }

@@ -95,7 +95,7 @@ export function hiddenProblem(result: BackupResult): string | undefined {
 export function cutProblem(result: BackupResult): string | undefined {
   if (result.kind !== 'cluster' || result.isCut || !result.takesCuts) return undefined;
   if (result.failures.length + result.groupFailures.length > 0 || lacksRecords(result)) return undefined;
-  return `${noCut}, because logs changed their leader or lost records during each attempt. It has all records, but a restore may split transactions: run the command again`;
+  return `${noCut}, because logs changed their leaders or partitions, or were trimmed or compacted, during each attempt. It has all records, but a restore may split transactions: run the command again`;
 }
 
 /** What `backup` prints on standard error. */
