@@ -115,6 +115,8 @@ export interface BackupContents {
   readonly partitioned?: readonly LogDescription[] | undefined;
   /** Set if the backup has only the log or partitioned log with this name. */
   readonly only?: string | undefined;
+  /** The entries of the logs whose erasure has begun. The backup may still have their records. */
+  readonly erasing?: readonly BackedUpLog[] | undefined;
 }
 
 /** The content of the file. */
@@ -145,7 +147,7 @@ export function parseContents(text: string, path: string): BackupContents {
     for (const [name, list] of Object.entries({ logs, deletedLogs, groups, partitioned: partitioned ?? [] })) {
       if (!Array.isArray(list)) throw new TypeError(`expected a list "${name}"`);
     }
-    const { isCut, timeMs, pointsSinceMs, isIncomplete } = stored;
+    const { isCut, timeMs, pointsSinceMs, isIncomplete, erasing } = stored;
     return {
       isCut,
       timeMs,
@@ -156,6 +158,7 @@ export function parseContents(text: string, path: string): BackupContents {
       groups,
       partitioned,
       only,
+      erasing,
     };
   } catch (cause) {
     const message = `${path} cannot be used: ${(cause as Error).message}`;
@@ -178,6 +181,7 @@ export function storedContents(contents: BackupContents): StoredContents {
     groups,
     partitioned,
     only,
+    erasing: contents.erasing,
   };
   return { checksum: checksumOf(stored), ...stored };
 }

@@ -62,7 +62,8 @@ function withErased(logs: readonly BackedUpLog[], losesCopy: (log: BackedUpLog) 
   return logs.map((log) => (isErased(log) ? { ...log, isErased: true } : log));
 }
 
-async function edit<T>(
+/** Changes the backup of a cluster. @throws as {@link intactContents} */
+export async function edit<T>(
   place: BackupPlace,
   work: (contents: BackupContents, change: BackupChange) => Promise<T>,
 ): Promise<T> {
@@ -74,8 +75,8 @@ async function edit<T>(
   });
 }
 
-/** Without its list, every copy of a backup would look unused. */
-async function intactContents(place: BackupPlace): Promise<BackupContents> {
+/** Without its list, every copy of a backup would look unused. @throws BackupError `wrong-file` */
+export async function intactContents(place: BackupPlace): Promise<BackupContents> {
   const contents = await place.contents();
   const path = place.name;
   if (contents === undefined) throw new BackupError('wrong-file', `${path} is not the backup of a cluster`, { path });

@@ -96,7 +96,7 @@ export interface BackupPlace {
 
 /** All methods throw BackupError `unwritable-file`. */
 export interface BackupChange {
-  /** Stores the first list of a new backup, or replaces a damaged one. A single log has none. */
+  /** Stores a list at once, and deletes nothing. Call it first. A single log has no list. */
   begin(contents?: BackupContents): Promise<void>;
   /**
    * Opens a copy, or begins a new one.

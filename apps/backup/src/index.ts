@@ -9,6 +9,8 @@ export type { BackupPlace } from './backup-place.js';
 export { BucketPlace, type BucketPlaceSettings } from './bucket/bucket-place.js';
 export type { BackupComponents } from './components.js';
 export { DirectoryPlace } from './directory/directory-place.js';
+export { type ErasureOptions, eraseLogs } from './erase/erase-logs.js';
+export type { Erasure, ErasureSelection } from './erase/erasure-plan.js';
 export { BackupError, type BackupErrorCode } from './errors.js';
 export type { OffsetRange } from './history-parts.js';
 export {

@@ -7,7 +7,7 @@ import { type BackupOptions, backUp, listPoints, verifyBackup } from '../src/ind
 import { keptPoints } from '../src/points.js';
 import { planRestore } from '../src/restore/restore-plan.js';
 import { sourceIn } from '../src/restore/restore-source.js';
-import { killableBackup } from './killable-backup.js';
+import { everyOperation, killableBackup } from './killable-backup.js';
 
 const dayMs = 86_400_000;
 
@@ -158,7 +158,7 @@ describe.each(['directory', 'bucket'])('in a %s', (kind) => {
     expect((await points()).map((point) => point.split(' ')[0])).toEqual(['20', '31']);
   });
 
-  it('keeps each point whole if a run is killed at any operation', async () => {
+  it('keeps each point whole if a run is killed at any operation', everyOperation, async () => {
     const { runOn, points, has, save, open } = await withUsers();
     await overwrite('<ann>');
     await runOn(0);

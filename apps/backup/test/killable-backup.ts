@@ -6,6 +6,9 @@ import { nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
 import { type BackupPlace, BucketPlace, DirectoryPlace } from '../src/index.js';
 import { scratch } from './scratch.js';
 
+/** For a test that repeats a command with a kill at each of its operations. It only ends a hang. */
+export const everyOperation = { timeout: 1_200_000 };
+
 /** A backup whose process can be killed: from some operation on, none takes effect. */
 export async function killableBackup(kind: string) {
   const dir = join((await scratch()).dir, 'backup');

@@ -5,6 +5,7 @@ const verbs = {
   claim: { doing: 'claiming', done: 'changed' },
   compact: { doing: 'compacting', done: 'changed' },
   delete: { doing: 'deleting', done: 'deleted' },
+  erase: { doing: 'erasing', done: 'erased' },
   grow: { doing: 'adding partitions to', done: 'changed' },
   recover: { doing: 'recovering', done: 'changed' },
   trim: { doing: 'trimming', done: 'deleted' },
@@ -26,7 +27,7 @@ export async function confirmName(
     throw new CommandError('usage', `${doing} "${name}" needs a terminal to ask you, or the flag --yes`);
   }
   const typedText = what === 'word' ? `"${name}"` : `the name of the ${what}`;
-  world.err.write(what === 'prefix' ? 'Type the prefix to delete them: ' : `Type ${typedText} to ${verb} it: `);
+  world.err.write(what === 'prefix' ? `Type the prefix to ${verb} them: ` : `Type ${typedText} to ${verb} it: `);
   let typed = '';
   for await (const chunk of world.in.chunks()) {
     typed += Buffer.from(chunk).toString();

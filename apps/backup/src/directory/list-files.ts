@@ -66,7 +66,8 @@ export async function writeContents(
   components: Pick<BackupComponents, 'files'>,
 ): Promise<void> {
   await makeDirectory(dir, components);
-  for (const name of [listName, copyName]) await writeList(join(dir, name), contents, components);
+  // The spare copy comes first, so that it never keeps a log that was erased from the list.
+  for (const name of [copyName, listName]) await writeList(join(dir, name), contents, components);
 }
 
 /** @throws BackupError `unwritable-file` */

@@ -45,7 +45,7 @@ export async function removeFormerCopies(backup: OpenBackup, options: Options): 
     const contents = await point.read().catch(damageOf);
     if (contents instanceof BackupError) {
       const advice = 'Add --repair to remove this restore point';
-      if (uses.hasCompactedLogs) onWarning(`no former copies are removed, because ${contents.message}. ${advice}`);
+      if (uses.hasCompactedLogs) onWarning(`no earlier copies are removed, because ${contents.message}. ${advice}`);
       return [];
     }
     // However long ago the last run was, its point stays whole.

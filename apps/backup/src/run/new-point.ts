@@ -1,8 +1,10 @@
 import { type BackupContents, keptNameAt } from '../backup-contents.js';
 import type { OpenBackup } from '../backup-place.js';
+import { logNameOf } from '../erase/known-logs.js';
 import { BackupError } from '../errors.js';
 import { PointCheck } from '../point-check.js';
 import { damageOf, type EarlierPoint, keptPoints } from '../points.js';
+import { listed } from '../words.js';
 import { type EarlierCopy, formerCopyMs, removeFormerCopies } from './former-copies.js';
 import { forgetOldPoints, type OldPointOptions } from './old-points.js';
 import { thinOut } from './thinning.js';
@@ -43,7 +45,9 @@ export async function publishPoint(
   const removedLogs = await forgetOldPoints({ newest: after, isOld }, backup, options);
   if (options.repairs) await repairPoints(backup, options);
   if (options.clockErrorMs === 0) await thinOut(await keptPoints(place), backup);
-  const newest = { ...after, timeMs, pointsSinceMs: before?.pointsSinceMs ?? timeMs };
+  const erasing = before?.erasing;
+  unfinishedErasureWarnings(erasing).forEach(options.onWarning);
+  const newest = { ...after, timeMs, erasing, pointsSinceMs: before?.pointsSinceMs ?? timeMs };
   const hasOwnLimit = options.keepWithinMs === undefined && options.clockErrorMs === 0;
   const earlierCopies = await removeFormerCopies(backup, {
     newest,
@@ -54,11 +58,20 @@ export async function publishPoint(
   return { timeMs, removedLogs, earlierCopies };
 }
 
+function unfinishedErasureWarnings(erasing: BackupContents['erasing'] = []): readonly string[] {
+  const names = [...new Set(erasing.map(logNameOf))];
+  return listed(
+    'the erasure of these logs was interrupted',
+    names,
+    'To complete it, run `commitlog backup BACKUP --erase NAME` again.',
+  );
+}
+
 /** Keeps the current point. One stored by an earlier release counts as just made. */
 async function keepPoint(contents: BackupContents, backup: OpenBackup, nowMs: number): Promise<KeptPoint> {
   const timeMs = contents.timeMs ?? (await unusedTime(nowMs - 1, backup));
   const name = keptNameAt(timeMs);
-  await backup.change.keep(name, contents);
+  await backup.change.keep(name, { ...contents, erasing: undefined });
   return { name, timeMs };
 }
 

@@ -1,5 +1,5 @@
 import { type BlockingTransaction, blockingText } from '@commitlog/api';
-import { type BackupPlace, backUp, deleteCopies, listPoints } from '@commitlog/backup';
+import { type BackupPlace, backUp, deleteCopies, type Erasure, eraseLogs, listPoints } from '@commitlog/backup';
 import { clearerUnit, timeUnits } from '@commitlog/runtime';
 import { type Command, Option } from 'commander';
 import {
@@ -10,12 +10,15 @@ import {
   lacksRecords,
   pointsReport,
 } from '../backup/backup-report.js';
+import { erasureQuestion, erasureReport, erasureWarnings } from '../backup/erasure-report.js';
 import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../backup/place-options.js';
+import { confirmName } from '../confirmation.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
-import { exitStatus, statusOf } from '../errors.js';
+import { CommandError, exitStatus, statusOf } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { duration, listOf, nonEmpty } from '../kinds.js';
 import { withClient } from '../log-client.js';
+import { awaitChange } from '../pause.js';
 import { visibleLines } from '../presentation/invisible.js';
 import { Progress } from '../presentation/progress.js';
 import { some } from '../presentation/quantity.js';
@@ -34,6 +37,10 @@ interface BackupOptions extends ConnectionOptions, PlaceOptions {
   readonly repair?: boolean;
   readonly list?: boolean;
   readonly deleteCopy?: readonly string[];
+  readonly erase?: string;
+  readonly prefix?: boolean;
+  readonly earlierCopies?: boolean;
+  readonly yes?: boolean;
 }
 
 /** The flags of a run, which the other actions refuse. */
@@ -48,13 +55,24 @@ export function backupCommand(parent: Command, invocation: Invocation): void {
     .option('--log <name>', 'copy only this log or partitioned log; with --list, show its offsets', nonEmpty)
     .option(
       '--keep-within <age>',
-      'remove older restore points, and the records that only they need, such as 30d (default: only former copies of compacted logs go, after 30d)',
+      'remove older restore points, and the records that only they need, such as 30d (default: only earlier copies of compacted logs go, after 30d)',
       ageOf,
     )
     .option('--partial', 'exit with 0 although the cluster has logs or groups that you may not read')
     .addOption(new Option('--require-complete', 'exit with 1 in that case, as by default').conflicts('partial'))
     .option('--repair', 'also check all earlier records, and copy damaged ones again')
     .addOption(new Option('--list', 'only list the restore points; needs no cluster').conflicts(ofRun))
+    .addOption(
+      new Option(
+        '--erase <name>',
+        'only erase this log, with its dead letters and cursors, from all restore points; asks first, and needs no cluster',
+      )
+        .argParser(nonEmpty)
+        .conflicts([...ofRun, 'log', 'list', 'deleteCopy']),
+    )
+    .option('--prefix', 'with --erase: erase all logs whose names begin with <name>')
+    .option('--earlier-copies', 'with --erase: erase only the earlier copies of compacted logs, and keep the newest')
+    .option('-y, --yes', 'with --erase: erase without asking')
     .addOption(
       new Option(
         '--delete-copy <copy>',
@@ -74,18 +92,42 @@ cluster, run commitlog log verify.
 Examples:
   commitlog backup /backup/cluster --keep-within 30d
   commitlog backup /backup/cluster --list --log orders
+  commitlog backup /backup/cluster --erase users/ada/ --prefix
   commitlog backup s3://acme/cluster --s3-region eu-west-1`,
     )
     .action(async (named: string, options: BackupOptions) => {
       requireBucketForFlags([named], options);
+      requireEraseForFlags(options);
       const place = await placeOf(named, options, invocation);
       if (options.list) invocation.print(pointsReport(place.name, await listPoints(place, options), options.log));
+      else if (options.erase !== undefined) await erase(place, options.erase, options, invocation);
       else if (options.deleteCopy !== undefined) {
         const deleted = await deleteCopies(place, options.deleteCopy);
         const text = deleted.map((copy) => `deleted ${place.pathOf(copy)}\n`).join('');
         invocation.print({ json: { dir: place.name, deleted }, text });
       } else await run(place, options, invocation);
     });
+}
+
+/** Otherwise a user who forgets `--erase` would get a run. */
+function requireEraseForFlags({ erase: name, prefix, earlierCopies, yes }: BackupOptions): void {
+  const flags = { '--prefix': prefix, '--earlier-copies': earlierCopies, '--yes': yes };
+  const [flag] = Object.entries(flags).find(([, isGiven]) => isGiven) ?? [];
+  if (name === undefined && flag !== undefined) throw new CommandError('usage', `${flag} needs --erase NAME`);
+}
+
+async function erase(place: BackupPlace, name: string, options: BackupOptions, invocation: Invocation): Promise<void> {
+  const { world } = invocation;
+  const selection = { name, isPrefix: options.prefix, onlyEarlierCopies: options.earlierCopies };
+  const confirm = async (planned: Erasure): Promise<void> => {
+    const asks = !options.yes && planned.logs.length + planned.copies.length > 0;
+    if (asks) world.err.write(erasureQuestion(planned, selection, place.name));
+    for (const warning of erasureWarnings(planned)) world.err.write(`commitlog: warning: ${visibleLines(warning)}\n`);
+    if (!asks) return;
+    const answer = confirmName(name, options.prefix ? 'prefix' : 'log', world, 'erase');
+    await awaitChange(answer, world.interruption(), 'nothing was erased');
+  };
+  invocation.print(erasureReport(await eraseLogs(place, { ...selection, confirm }), selection, place.name));
 }
 
 function ageOf(text: string): Age {

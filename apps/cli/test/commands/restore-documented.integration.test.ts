@@ -32,6 +32,8 @@ it('the commands of docs/backup.md bring all logs back into the configured data-
   // Until n1 alone lacks a log.
   await expect.poll(() => add(`single-${names.length}`, 1), patiently).toMatch(/n[23]/);
   await add('orders', 3);
+  await n1.client.logs.create('users/ada/chat');
+  await n1.client.logs.create('customers', { compact: true });
   const run = async (block: string): Promise<void> => {
     for (const line of block.replace(/(?<=--at )\S+/, new Date().toISOString()).split(/(?: &&)?\n/)) {
       const [program, ...args] = line.split(' ').map((word) => (word.startsWith('/') ? join(root, word) : word));
@@ -39,7 +41,10 @@ it('the commands of docs/backup.md bring all logs back into the configured data-
         await rename(args[0]!, args[1]!);
         continue;
       }
-      expect(await typed(args, { environment: n1.environment })).toMatchObject({ status: 0, err: '' });
+      const asks = args.includes('--prefix');
+      const answer = asks ? { isTerminal: true, input: [Buffer.from('users/ada/\n')] } : {};
+      const result = await typed(args, { environment: n1.environment, ...answer });
+      expect(result).toMatchObject({ status: 0, ...(!asks && { err: '' }) });
     }
   };
   for (const block of blocks.filter((each) => !each.includes('restore'))) await run(block);
