@@ -195,7 +195,9 @@ class Main<Result extends SeedResult, Extra extends object, Bug extends Mutant> 
       { entry: fileURLToPath(entry), outfile, sources: fileURLToPath(sources), patches: mutant?.patches ?? [] },
       { read: (path) => readFileSync(path, 'utf8') },
     );
-    return () => new Worker(outfile, { resourceLimits: { maxYoungGenerationSizeMb: youngGenerationMb } });
+    const resourceLimits = { maxYoungGenerationSizeMb: youngGenerationMb };
+    // A bundle needs no TypeScript loader, which each worker would otherwise start again.
+    return () => new Worker(outfile, { execArgv: [], resourceLimits });
   }
 }
 
