@@ -7,7 +7,7 @@
  *
  * With --json the last line of standard output is
  * `{ "operations", "faults", "pairs", "states", "bitFlips", "failures" }`. Exits with 1 on a
- * failure and with 2 on a wrong flag.
+ * failure and with 2 on a wrong flag. Errors have stack traces only with --seed.
  */
 import { fork } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -128,6 +128,7 @@ function readFlags() {
     });
     return {
       seed: integerFlag('--seed', values.seed, 0, 0xffff_ffff) ?? commitSeed(),
+      isReplay: values.seed !== undefined,
       variantsMax: integerFlag('--variants', values.variants, 1, 10_000) ?? 12,
       jobs: integerFlag('--jobs', values.jobs, 1, 64) ?? availableParallelism(),
       flips: !values['no-flips'],

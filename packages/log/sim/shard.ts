@@ -7,6 +7,8 @@ export interface ShardRequest {
   readonly seed: number;
   readonly variantsMax: number;
   readonly flips: boolean;
+  /** Whether the seed was given, as in the command that repeats a failure. */
+  readonly isReplay: boolean;
   readonly shard: number;
   readonly of: number;
 }

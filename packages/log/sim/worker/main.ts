@@ -10,7 +10,9 @@ import type { ShardReport, ShardRequest } from '../shard.js';
 process.once('message', (request: ShardRequest) => void work(request));
 
 async function work(request: ShardRequest): Promise<void> {
-  const { seed, variantsMax, flips, shard, of } = request;
+  const { seed, variantsMax, flips, isReplay, shard, of } = request;
+  // Each recovery creates expected errors, whose stacks are expensive.
+  if (!isReplay) Error.stackTraceLimit = 0;
   const progress = (what: 'crashes' | 'flips') => (done: number, all: number) =>
     process.send?.({ kind: 'progress', what, done, all });
   const crashes = await crashEverywhere({ seed, variantsMax, shard, of, progress: progress('crashes') });
