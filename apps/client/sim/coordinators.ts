@@ -160,7 +160,7 @@ export class Coordinators {
   }
 }
 
-/** As text, with BigInts as numbers. */
-function told(message: object): string {
-  return JSON.stringify(message, (_, value) => (typeof value === 'bigint' ? Number(value) : value));
+/** As text, with BigInts as numbers. Only a run that writes a trace pays for the conversion. */
+function told(message: object): { toJSON(): string } {
+  return { toJSON: () => JSON.stringify(message, (_, value) => (typeof value === 'bigint' ? Number(value) : value)) };
 }
