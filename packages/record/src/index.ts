@@ -18,6 +18,7 @@ export { blankOf, encodeBlank } from './blank.js';
 export { type Crc32, useCrc32 } from './body-crc.js';
 export { type EncodeOptions, encodeBatch, encodeControlBatch } from './build.js';
 export { BatchBuilder, type BuilderLimits } from './builder.js';
+export { canonicalBatch } from './canonical.js';
 export { addedCountOf, carriedAppend, carriedRestoration } from './carried.js';
 export { checkBatch, checkHeader } from './check.js';
 export {
