@@ -5,15 +5,10 @@ import {
   appendTimeOf,
   baseOffsetOf,
   batchBytesMaxLargest,
-  blankOf,
-  compressBatch,
-  encodeBatch,
-  isBlank,
-  isCompressed,
+  canonicalBatch,
   KeptWriter,
   keepableBatches,
   nextOffsetOf,
-  records,
   type Stamp,
   stampBatch,
   termOf,
@@ -89,7 +84,7 @@ export async function restoreLog(
   try {
     if (compacted !== undefined) await writeHistory(member, batches, compacted);
     else if (archive !== undefined) await writeArchived(member, batches, archive);
-    else for await (const source of batches) await member.append(withoutProducer(source), placeOf(source));
+    else for await (const source of batches) await member.append(canonicalBatch(source), placeOf(source));
     if (member.end === undefined && emptyAt !== undefined)
       await member.begin(placeAfter({ ...emptyAt, appendTime: 0 }));
     if (member.end !== undefined && isClosed)
@@ -114,7 +109,7 @@ async function writeArchived(
   const isOld = (): boolean => !next.done && appendTimeOf(next.value) < beforeTime;
   const fill = async (add: (batch: Buffer) => boolean): Promise<void> => {
     for (; isOld(); next = await source.next()) {
-      const [batch, place] = [withoutProducer(next.value), placeOf(next.value)];
+      const [batch, place] = [canonicalBatch(next.value), placeOf(next.value)];
       if (end !== undefined) requireFollowing(end, place);
       stampBatch(batch, { ...place, index: (end?.index ?? 1) + 1 });
       if (!add(batch)) return;
@@ -133,8 +128,7 @@ async function writeArchived(
     if (end !== undefined) {
       await member.begin(placeAfter(end), { archive: { firstOffset: stored[0]!.firstOffset, objects: stored } });
     }
-    for (; !next.done; next = await source.next())
-      await member.append(withoutProducer(next.value), placeOf(next.value));
+    for (; !next.done; next = await source.next()) await member.append(canonicalBatch(next.value), placeOf(next.value));
   } finally {
     await source.return?.();
   }
@@ -160,7 +154,7 @@ async function writeHistory(
       const message = `expected a batch from offset ${nextOffset} on, found ${baseOffsetOf(source)}`;
       throw new LogError('not-contiguous', message);
     }
-    const batch = withoutProducer(source);
+    const batch = canonicalBatch(source);
     stampBatch(batch, { ...placeOf(source), index: boundary.index });
     nextOffset = nextOffsetOf(batch);
     for (const part of keepableBatches(batch)) await append(writer.add(part));
@@ -190,7 +184,7 @@ export class RestoredCarrier {
    */
   async add(id: string, { batches, emptyAt, isClosed = false }: RestoredRecords): Promise<LogPosition | undefined> {
     let end: LogPosition | undefined;
-    for await (const source of batches) end = await this.#carry(id, withoutProducer(source), placeOf(source), end);
+    for await (const source of batches) end = await this.#carry(id, canonicalBatch(source), placeOf(source), end);
     if (end === undefined && emptyAt !== undefined) {
       // Only a batch can say where the log starts.
       const start = { ...emptyAt, index: 1, appendTime: 0 };
@@ -233,6 +227,8 @@ class FirstMember {
   #storage: LogStorage | undefined;
   #group: Buffer[] = [];
   #groupBytes = 0;
+  /** The write of the previous group. After a failure, it stays rejected. */
+  #written: Promise<void> = Promise.resolve();
 
   constructor(settings: MemberSettings, components: LogStorageComponents) {
     this.#settings = settings;
@@ -261,34 +257,38 @@ class FirstMember {
     this.end = positionAfter(batch);
     this.#group.push(batch);
     this.#groupBytes += batch.length;
-    if (this.#groupBytes >= groupBytesMax) await this.#flush();
+    if (this.#groupBytes >= groupBytesMax) await this.#startWrite();
   }
 
   /** Commits all batches. */
   async finish(): Promise<void> {
     if (this.end === undefined) return;
-    await this.#flush();
+    await this.#startWrite();
+    await this.#written;
     const hardState = { term: this.end.term + laterTerms, vote: null, commit: this.end.index };
     await this.#storage!.write([{ kind: 'persist', hardState, entries: [], repairs: [] }]);
   }
 
   async close(): Promise<void> {
+    // The caller has got this error, or has stopped for another one.
+    await this.#written.catch(() => {});
     await this.#storage?.close();
   }
 
-  async #flush(): Promise<void> {
+  /** Waits only for the previous write, so that the next group is read while this one is synced. */
+  async #startWrite(): Promise<void> {
+    await this.#written;
     if (this.#group.length === 0) return;
-    await this.#storage!.write([{ kind: 'persist', entries: this.#group.map(entryOf), repairs: [] }]);
-    for (const batch of this.#group) this.#storage!.state.apply(batch);
+    this.#written = this.#write(this.#group);
+    // The next write, or `finish`, throws the error.
+    this.#written.catch(() => {});
     [this.#group, this.#groupBytes] = [[], 0];
   }
-}
 
-function withoutProducer(source: Buffer): Buffer {
-  if (isBlank(source)) return blankOf(source);
-  const plain = encodeBatch([...records(source)], { batchBytesMax: batchBytesMaxLargest });
-  // Otherwise the log would grow, and retention by size would remove records.
-  return isCompressed(source) ? compressBatch(plain) : plain;
+  async #write(group: readonly Buffer[]): Promise<void> {
+    await this.#storage!.write([{ kind: 'persist', entries: group.map(entryOf), repairs: [] }]);
+    for (const batch of group) this.#storage!.state.apply(batch);
+  }
 }
 
 function placeOf(batch: Buffer): Place {

@@ -37,7 +37,7 @@ export function isEssential(batch: Buffer): boolean {
   if (typeOf(batch) !== batchTypes.carried) return essential.includes(typeOf(batch)) || endsTransaction(batch);
   const record = decodeCarried(batch);
   if (record.kind === 'append') return essentialCarried.includes(typeOf(record.batch)) || endsTransaction(record.batch);
-  return record.kind !== 'copy';
+  return record.kind !== 'copy' && record.kind !== 'restoration';
 }
 
 /** Readers wait for such a marker, and so does a trim that would free the disk. */

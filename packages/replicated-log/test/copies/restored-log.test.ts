@@ -41,6 +41,23 @@ test('restored logs share a group, and keep their offsets, terms and times throu
   expect([termOf(batch!), appendTimeOf(batch!), stored.logs.get('early')?.isClosed]).toEqual([2, 9, true]);
 });
 
+test('the restored batches of a small log share one sync', async () => {
+  const syncsFor = async (length: number): Promise<number> => {
+    const logs = new Logs('syncs', { carriesLogs: true });
+    const disk = logs.disks[0]!;
+    let syncs = 0;
+    disk.onOperation = ({ method }) => {
+      if (method === 'sync') syncs += 1;
+    };
+    const carrier = new RestoredCarrier({ dir: '/member', node: 'a' }, { files: disk.files, clock: logs.clock });
+    await logs.settled(carrier.add('log', { batches: stamped(1, 7, ...Array.from({ length }, (_, at) => at)) }));
+    await logs.settled(carrier.finish().then(() => carrier.close()));
+    return syncs;
+  };
+
+  expect(await syncsFor(100)).toBe(await syncsFor(1));
+});
+
 test('a read right after the start begins at the first offset of a restored log', async () => {
   const logs = new Logs('early read', { carriesLogs: true });
   const carrier = new RestoredCarrier(
