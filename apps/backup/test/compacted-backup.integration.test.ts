@@ -1,5 +1,5 @@
 import type { LogHandle } from '@commitlog/client';
-import { baseOffsetOf, type CompactionView } from '@commitlog/record';
+import { baseOffsetOf, type CompactionView, encodeBatch } from '@commitlog/record';
 import { nodeClock, nodeFiles } from '@commitlog/runtime/node';
 import { expect, it } from 'vitest';
 import type { CopySummary } from '../src/compacted-copy.js';
@@ -21,8 +21,8 @@ function logWith(scripts: Script[]): LogHandle {
         for (const step of scripts.shift()!) {
           if (typeof step !== 'number') reading.compaction = { ...reading.compaction, ...step };
           else {
-            const records = [{ key: Buffer.from('k'), value: Buffer.from('v'), producerTimeMs: 0 }];
-            yield { records, firstOffset: step, nextOffset: step + 1, term: reading.compaction.term, timeMs: 5 };
+            const bytes = encodeBatch([{ key: Buffer.from('k'), value: Buffer.from('v') }]);
+            yield { bytes, firstOffset: step, nextOffset: step + 1, term: reading.compaction.term, timeMs: 5 };
           }
         }
       },

@@ -1,11 +1,11 @@
 import { ApiError } from '@commitlog/api';
-import type { CommitlogError, LogHandle, RecordBatch } from '@commitlog/client';
-import { batchBytesMaxLargest, compressBatch, encodeBatch, encodeBlank, stampBatch } from '@commitlog/record';
+import type { CommitlogError, LogHandle } from '@commitlog/client';
 import { hasErrorCode } from '@commitlog/runtime';
 import type { OpenBackup } from '../backup-place.js';
 import { isCompactedBackup } from '../compacted-copy.js';
 import type { CopyWriter } from '../copy-writer.js';
 import { BackupError } from '../errors.js';
+import { asStored, type ReadBatch, recordsIn, storedBatch } from './read-batch.js';
 
 /**
  * A log of the cluster does not continue its backup: retention has deleted the next records
@@ -89,14 +89,11 @@ export interface UpdateOptions {
   /** Whether to search all earlier records for damage, and not only the last segment. */
   readonly repairs: boolean;
   readonly signal: AbortSignal;
-  /** A batch without records is a blank. */
-  readonly onBatch: (batch: RecordBatch<Uint8Array>, recordsLeft: number) => void;
+  readonly onBatch: (batch: ReadBatch, recordsLeft: number) => void;
 }
 
 /** A deleted log is read as long as forks need its records. */
 const forkSource = true;
-/** A copy has no gaps, so it stores the blanks of aborted records. */
-const withBlanks = true;
 
 /** The records of a log in a backup. They keep their offsets, terms and append times. */
 export class BackupLog {
@@ -144,7 +141,7 @@ export class BackupLog {
     const offset = before ?? (await options.findStart?.());
     const from = offset === undefined ? 'start' : { offset };
     const until = { endsAtStableEnd: options.endsAtStableEnd, ...(consistency && { consistency }) };
-    const reading = log.read({ from, logId, forkSource, withBlanks, signal, ...until });
+    const reading = log.read({ from, logId, forkSource, ...asStored, signal, ...until });
     let [isLastAdded, added, blankOffsets] = [false, 0, 0];
     try {
       for await (const batch of reading.batches()) {
@@ -155,8 +152,8 @@ export class BackupLog {
         isLastAdded = false;
         await this.#add(batch);
         isLastAdded = true;
-        added += batch.records.length;
-        if (batch.records.length === 0) blankOffsets += batch.nextOffset - batch.firstOffset;
+        added += recordsIn(batch);
+        if (recordsIn(batch) === 0) blankOffsets += batch.nextOffset - batch.firstOffset;
         onBatch(batch, reading.lag ?? 0);
         if (batch.nextOffset >= untilOffset) break;
       }
@@ -197,10 +194,10 @@ export class BackupLog {
         await file.mend(async function* (before, lastIndex) {
           offset = before.nextOffset;
           let index = before.index + 1;
-          const reading = log.read({ from: { offset }, logId, forkSource, withBlanks, signal });
+          const reading = log.read({ from: { offset }, logId, forkSource, ...asStored, signal });
           for await (const batch of reading.batches()) {
             yield storedBatch(batch, index);
-            fetched += batch.records.length;
+            fetched += recordsIn(batch);
             if (index === lastIndex) return;
             index += 1;
           }
@@ -289,7 +286,7 @@ export class BackupLog {
   }
 
   /** Adds the next records of the log. */
-  async #add(read: RecordBatch<Uint8Array>): Promise<void> {
+  async #add(read: ReadBatch): Promise<void> {
     const { firstOffset, term, timeMs } = read;
     // The term of `saveEnd` may be higher than that of the first record.
     if (this.isEmpty && (firstOffset !== this.nextOffset || term < this.#writer.tail.term)) {
@@ -308,28 +305,13 @@ async function stampAt(
   offset: number,
   log: LogHandle,
   logId: string | undefined,
-): Promise<Pick<RecordBatch<Uint8Array>, 'term' | 'timeMs'>> {
+): Promise<Pick<ReadBatch, 'term' | 'timeMs'>> {
   try {
     return await log.get(offset, { logId, forkSource });
   } catch (error) {
     if (!hasErrorCode(error, 'RECORD_ABORTED')) throw error;
-    const reading = log.read({ from: { offset }, limit: 1, logId, forkSource, withBlanks, consistency: 'committed' });
+    const reading = log.read({ from: { offset }, limit: 1, logId, forkSource, ...asStored, consistency: 'committed' });
     for await (const blank of reading.batches()) return blank;
     throw error;
   }
-}
-
-/** The same records always give the same bytes, which a repair relies on. */
-export function storedBatch(
-  { records, firstOffset, nextOffset, term, timeMs, isCompressed }: RecordBatch<Uint8Array>,
-  index: number,
-): Buffer {
-  const inputs = records.map(({ value, key, headers, producerTimeMs: time }) => ({ value, key, headers, time }));
-  const plain =
-    records.length === 0
-      ? encodeBlank(nextOffset - firstOffset)
-      : encodeBatch(inputs, { batchBytesMax: batchBytesMaxLargest });
-  const batch = isCompressed ? compressBatch(plain) : plain;
-  stampBatch(batch, { index, term, baseOffset: firstOffset, appendTime: timeMs });
-  return batch;
 }

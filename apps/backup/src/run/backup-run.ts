@@ -1,5 +1,5 @@
 import { ApiError } from '@commitlog/api';
-import type { LogDescription, RecordBatch } from '@commitlog/client';
+import type { LogDescription } from '@commitlog/client';
 import { LogError } from '@commitlog/log';
 import { hasErrorCode, mapAtOnce } from '@commitlog/runtime';
 import type { BackedUpLog } from '../backup-contents.js';
@@ -11,6 +11,7 @@ import { CompactionLease } from './compaction-lease.js';
 import { LogAtCut } from './log-at-cut.js';
 import { type LogToUpdate, type LogUpdateComponents, type UpdatedLog, updateLog } from './log-update.js';
 import { askEnd, type LogEnd, type OpenTransactions } from './open-transactions.js';
+import type { ReadBatch } from './read-batch.js';
 
 /** What a run has done for a log. With both `updated` and `error`, newer records may be missing. */
 export interface Outcome {
@@ -178,7 +179,7 @@ export class BackupRun {
   async #update(log: LogDescription): Promise<void> {
     const outcome = this.#outcomeOf(log);
     const atCut = outcome.error === undefined ? this.#atCut.get(log.id) : undefined;
-    const onBatch = (batch: RecordBatch<Uint8Array>, recordsLeft: number): void => {
+    const onBatch = (batch: ReadBatch, recordsLeft: number): void => {
       atCut?.note(batch);
       this.#with.onProgress(log.name, recordsLeft);
     };

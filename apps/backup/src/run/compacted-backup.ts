@@ -1,5 +1,5 @@
 import { ApiError } from '@commitlog/api';
-import type { CommitlogError, LogHandle, Reading, RecordBatch } from '@commitlog/client';
+import type { CommitlogError, LogHandle, Reading } from '@commitlog/client';
 import type { LogPosition } from '@commitlog/log';
 import {
   type CompactionView,
@@ -13,7 +13,8 @@ import type { OpenBackup } from '../backup-place.js';
 import { type CopyHead, type CopySummary, encodeHead, endOf, isCompactedBackup } from '../compacted-copy.js';
 import type { CopyWriter } from '../copy-writer.js';
 import { BackupError } from '../errors.js';
-import { BrokenOff, storedBatch, type Update, type UpdateOptions } from './backup-log.js';
+import { BrokenOff, type Update, type UpdateOptions } from './backup-log.js';
+import { asStored, type ReadBatch, recordsIn, storedBatch } from './read-batch.js';
 
 interface Options extends UpdateOptions {
   readonly logId: string;
@@ -182,12 +183,12 @@ export class CompactedBackup {
       const start = this.#writer.tail;
       const reading = read(log, 'start', options);
       let added = 0;
-      const onBatch = (batch: RecordBatch<Uint8Array>, recordsLeft: number): void => {
+      const onBatch = (batch: ReadBatch, recordsLeft: number): void => {
         const view = reading.compaction ?? neverCompacted;
         if (damaged && !isUnchanged(damaged, view, Math.max(oldEnd, options.listedEnd ?? 0))) {
           throw new Superseded(this.#path, damaged);
         }
-        if (batch.firstOffset >= oldEnd) added += batch.records.length;
+        if (batch.firstOffset >= oldEnd) added += recordsIn(batch);
         else if (batch.term > (old?.last?.term ?? batch.term)) {
           throw this.#brokenOff('other-records', `has another record at offset ${batch.firstOffset}`);
         }
@@ -246,8 +247,8 @@ export class CompactedBackup {
     await this.#writer.truncateAfter(index).catch(() => {});
   }
 
-  async #keep(batch: RecordBatch<Uint8Array>, kept: KeptWriter): Promise<void> {
-    this.#hasBlanks ||= batch.records.length === 0;
+  async #keep(batch: ReadBatch, kept: KeptWriter): Promise<void> {
+    this.#hasBlanks ||= recordsIn(batch) === 0;
     for (const part of keepableBatches(storedBatch(batch, 0))) await this.#add(kept.add(part));
   }
 
@@ -286,5 +287,5 @@ function isUnchanged({ head }: CopySummary, view: CompactionView, copyEnd: numbe
 function read(log: LogHandle, from: 'start' | { readonly offset: number }, options: Options): Reading<Uint8Array> {
   const { logId, consistency, endsAtStableEnd, signal } = options;
   const until = { endsAtStableEnd, ...(consistency && { consistency }) };
-  return log.read({ from, logId, withStubs: true, withBlanks: true, signal, ...until });
+  return log.read({ from, logId, withStubs: true, ...asStored, signal, ...until });
 }

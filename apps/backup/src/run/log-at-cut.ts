@@ -1,6 +1,7 @@
-import type { CutEnd, LogDescription, RecordBatch } from '@commitlog/client';
+import type { CutEnd, LogDescription } from '@commitlog/client';
 import type { BackedUpLog, BatchRange } from '../backup-contents.js';
 import { settingsOf, type UpdatedLog } from './log-update.js';
+import type { ReadBatch } from './read-batch.js';
 
 /** Makes the entry of a log describe it at the instant of a cut, although writers have gone on. */
 export class LogAtCut {
@@ -16,12 +17,12 @@ export class LogAtCut {
   }
 
   /** The run waits until these transactions end, so those that have aborted are blanks. */
-  note({ firstOffset, nextOffset, producerId, records }: RecordBatch<Uint8Array>): void {
+  note({ firstOffset, nextOffset, producerId, bytes }: ReadBatch): void {
     if (firstOffset >= this.end.endOffset) return;
     for (const open of this.end.undecided) {
-      if (nextOffset <= open.firstOffset || (records.length > 0 && producerId !== open.producerId)) continue;
+      if (nextOffset <= open.firstOffset || (bytes !== undefined && producerId !== open.producerId)) continue;
       if (firstOffset <= open.firstOffset) this.#unseen.delete(open.firstOffset);
-      if (records.length > 0) this.#undecided.set(firstOffset, nextOffset);
+      if (bytes !== undefined) this.#undecided.set(firstOffset, nextOffset);
     }
   }
 

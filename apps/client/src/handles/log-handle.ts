@@ -173,6 +173,7 @@ class LogView<T> implements LogHandle<T> {
         isForkSource,
         withStubs: options.withStubs === true,
         withBlanks: options.withBlanks === true,
+        isUndecoded: options.undecoded === true,
         endsAtStableEnd: options.endsAtStableEnd === true,
         deadlineMs,
         from,

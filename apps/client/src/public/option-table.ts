@@ -144,6 +144,7 @@ export const optionTables: { readonly [Name in Call]: TableOf<OptionsByCall[Name
     logId: 'value',
     withStubs: 'hidden',
     withBlanks: 'hidden',
+    undecoded: 'hidden',
     endsAtStableEnd: 'hidden',
   },
   get: { signal: 'signal', forkSource: 'flag', logId: 'value' },

@@ -82,6 +82,12 @@ export interface ReadOptions {
    */
   readonly withBlanks?: boolean;
   /**
+   * `batches` returns the `bytes` of each batch, and leaves `records` empty.
+   *
+   * @internal
+   */
+  readonly undecoded?: boolean;
+  /**
    * Without `follow`: end before the first record of an open transaction instead of waiting for it.
    * `blockedBy` then names it, and `lag` counts the offsets up to the confirmed end.
    *

@@ -165,8 +165,10 @@ export interface RecordBatch<T> extends BatchPlace {
   readonly nextOffset: number;
   /** Set by `Reading.batches` if the log stores the batch compressed. */
   readonly isCompressed?: boolean;
-  /** @internal Only for a read with blanks: it tells which transaction a batch belongs to. */
+  /** @internal Only for an undecoded read: it tells which transaction a batch belongs to. */
   readonly producerId?: number;
+  /** @internal Only for an undecoded read: the stored batch, which may have further offsets. */
+  readonly bytes?: Buffer;
 }
 
 /**

@@ -13,6 +13,8 @@ export interface LogReadingInit<T> extends Omit<BatchStreamInit, 'signal'> {
   readonly codec: Codec<T>;
   /** Whether `batches` also returns blanks. Default: false. */
   readonly withBlanks?: boolean;
+  /** Whether `batches` returns bytes instead of records. Default: false. */
+  readonly isUndecoded?: boolean;
   /** The caller's signal. */
   readonly signal: AbortSignal | undefined;
 }
@@ -125,6 +127,11 @@ export class LogReading<T> implements Reading<T> {
         yield { records: [], ...blank };
         continue;
       }
+      if (this.#init.isUndecoded) {
+        this.#nextOffset = batch.nextOffset;
+        yield { records: [], producerId: producerIdOf(batch.bytes), ...batch };
+        continue;
+      }
       const decoded: LogRecord<T>[] = [];
       let failure: CommitlogError | undefined;
       for (const view of wantedOf(batch)) {
@@ -139,8 +146,7 @@ export class LogReading<T> implements Reading<T> {
       const nextOffset = firstOffset + decoded.length;
       this.#nextOffset = nextOffset;
       const form = isCompressed(batch.bytes) && { isCompressed: true };
-      const origin = this.#init.withBlanks && { producerId: producerIdOf(batch.bytes) };
-      if (decoded.length > 0) yield { records: decoded, firstOffset, nextOffset, term, timeMs, ...form, ...origin };
+      if (decoded.length > 0) yield { records: decoded, firstOffset, nextOffset, term, timeMs, ...form };
       // Return the records before the failure first.
       if (failure !== undefined) throw failure;
     }
