@@ -39,11 +39,16 @@ export class HardStateFile {
 
   /** Creates the file without syncing its name. */
   static async create(directory: LogDirectory, state: HardState): Promise<void> {
-    const copy = { sequence: 1, state };
+    await directory.replaceWith(names.hardState, HardStateFile.contentOf(state, 1));
+  }
+
+  /** The bytes of a new file. */
+  static contentOf(state: HardState, sequence: number): Buffer {
+    const copy = { sequence, state };
     const bytes = Buffer.alloc(copyDistance + copyBytes);
     encodeCopy(copy).copy(bytes);
     encodeCopy(copy).copy(bytes, copyDistance);
-    await directory.replaceWith(names.hardState, bytes);
+    return bytes;
   }
 
   /** @throws LogError as {@link HardStateFile.read} does */

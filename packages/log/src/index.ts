@@ -29,6 +29,7 @@ export type { OfflineComponents } from './offline/files-of-log.js';
 export { inspectLog, type LogDescription, type SegmentDescription } from './offline/inspect.js';
 export { type ReadOnlyLog, readLog } from './offline/read.js';
 export { type Finding, type Verification, type VerifySettings, verifyLog } from './offline/verify.js';
+export { type WholeLog, writeLog } from './offline/write.js';
 export { type LogComponents, openLog } from './open.js';
 export { type LogPosition, origin } from './position.js';
 export { slicesAndDamage } from './readable.js';

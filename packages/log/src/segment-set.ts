@@ -443,7 +443,7 @@ export async function writeManifest(
 }
 
 /** Like `Promise.all`, but after an error it waits for the others, which still change files. */
-async function allEnded(steps: readonly Promise<unknown>[]): Promise<void> {
+export async function allEnded(steps: readonly Promise<unknown>[]): Promise<void> {
   for (const step of await Promise.allSettled(steps)) if (step.status === 'rejected') throw step.reason;
 }
 

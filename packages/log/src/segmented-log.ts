@@ -118,7 +118,7 @@ export class SegmentedLog implements Log {
       if (!Buffer.isBuffer(batch)) return Promise.reject(noBatch(batch));
       bytes += batch.length;
     }
-    return this.#whenWritable(bytes, () => this.#appendStamped(list));
+    return this.#whenWritable(bytes, () => this.#appendStamped(list, bytes));
   }
 
   async read(request: ReadRequest): Promise<Slice> {
@@ -340,19 +340,9 @@ export class SegmentedLog implements Log {
     }
   }
 
-  async #appendStamped(stamped: readonly Buffer[]): Promise<LogPosition> {
+  async #appendStamped(stamped: readonly Buffer[], bytes: number): Promise<LogPosition> {
     const { writer, admission } = this.#parts;
-    const ends: LogPosition[] = [];
-    let [end, bytes] = [writer.tail, 0];
-    for (const batch of stamped) {
-      requireOneBatch(batch, admission);
-      const problem = sequenceProblem(end, batch, 0);
-      if (problem !== undefined)
-        throw new LogError('not-contiguous', `the batch does not follow the log's last one: ${problem}`);
-      end = positionAfter(batch, 0);
-      bytes += batch.length;
-      ends.push(end);
-    }
+    const ends = endsOf(writer.tail, stamped, admission);
     if (ends.length === 0) throw new LogError('invalid-batch', 'expected at least one batch, got none');
     writer.requireRoom(bytes);
     return await writer.appendAll(stamped, ends);
@@ -378,6 +368,25 @@ export class SegmentedLog implements Log {
     this.#parts.writer.requireNoHook();
     this.#parts.fence.check();
   }
+}
+
+/**
+ * Checks stamped batches that must follow a point, and returns the point after each.
+ *
+ * @throws LogError `invalid-batch`, `not-contiguous`
+ */
+export function endsOf(tail: LogPosition, stamped: readonly Buffer[], limits: BatchLimits): LogPosition[] {
+  const ends: LogPosition[] = [];
+  let end = tail;
+  for (const batch of stamped) {
+    requireOneBatch(batch, limits);
+    const problem = sequenceProblem(end, batch, 0);
+    if (problem !== undefined)
+      throw new LogError('not-contiguous', `the batch does not follow the log's last one: ${problem}`);
+    end = positionAfter(batch, 0);
+    ends.push(end);
+  }
+  return ends;
 }
 
 function closedError(): LogError {

@@ -40,10 +40,15 @@ export class SyncedFile {
 
   /** Creates the file without syncing its name. */
   static async create(directory: LogDirectory, mark: SyncedMark, sequence = 1): Promise<void> {
+    await directory.replaceWith(names.synced, SyncedFile.contentOf(mark, sequence));
+  }
+
+  /** The bytes of a new file. */
+  static contentOf(mark: SyncedMark, sequence: number): Buffer {
     const bytes = Buffer.alloc(slotDistance + slotBytes);
     // Twice, so that one damaged slot does not lose the mark.
     for (const at of [0, slotDistance]) encodeSlot({ sequence, ...mark }).copy(bytes, at);
-    await directory.replaceWith(names.synced, bytes);
+    return bytes;
   }
 
   /**
