@@ -1,25 +1,15 @@
 import { join } from 'node:path';
-import { type Files, hasErrorCode, type Lock, NewFiles } from '@commitlog/runtime';
+import { type Files, hasErrorCode } from '@commitlog/runtime';
 import { isCopyDirectory } from '../backup-contents.js';
 import { makeDirectory, unwritable } from '../files.js';
 
 /** The directory of a log that the backup does not have yet. */
 export interface Draft {
   readonly dir: string;
-  /** In memory until `settle`. */
-  readonly files: Files;
-  settle(): Promise<void>;
-  /** Gives the directory its final name. Settle it and close its log first. */
+  /** Gives the directory its final name. Sync and close its log first. */
   publish(): Promise<void>;
   /** Removes the directory instead. Close its log first. */
   discard(): Promise<void>;
-}
-
-/** The lock of the backup covers its drafts. */
-class DraftFiles extends NewFiles {
-  override async lock(): Promise<Lock> {
-    return { release: async () => {} };
-  }
 }
 
 /**
@@ -58,18 +48,19 @@ export class Drafts {
   of(directory: string): Draft | undefined {
     if (this.#existing.has(directory)) return undefined;
     const dir = join(this.#dir, directory);
-    // The name of the draft need not be durable.
-    const files = new DraftFiles(this.#files, dir);
     const publish = async (): Promise<void> => {
       await this.#files.rename(dir, join(this.#logs, directory));
       this.#existing.add(directory);
     };
+    const discard = (): Promise<void> =>
+      removeCopy(dir, this.#files).catch((error: unknown) => {
+        // The writer creates the directory only with its first write.
+        if (!hasErrorCode(error, 'ENOENT')) throw error;
+      });
     return {
       dir,
-      files,
-      settle: () => this.#writing(() => files.settle()),
       publish: () => this.#writing(publish),
-      discard: () => this.#writing(() => removeCopy(dir, this.#files)),
+      discard: () => this.#writing(discard),
     };
   }
 
