@@ -3,6 +3,7 @@ import {
   checkNodeVersion,
   ignoreDebugSignal,
   ignoreEarlyReloads,
+  loadNativeCrc32,
   restartWithEngineOptions,
 } from '@commitlog/agent/program';
 import { wrongArgument } from './node/arguments.js';
@@ -15,6 +16,12 @@ const args = process.argv.slice(2);
 if (args[0] === 'agent' && wrongArgument(args) === undefined) {
   restartWithEngineOptions();
   ignoreEarlyReloads();
+}
+// These commands move as many bytes as an agent. The others start faster without this.
+const movesRecords = /^(backup|restore|log restore|log verify) /.test(`${args.slice(0, 2).join(' ')} `);
+if (movesRecords && wrongArgument(args) === undefined) {
+  restartWithEngineOptions();
+  await loadNativeCrc32();
 }
 // `dev` reports a port in use itself, and grpc-js would add a line. It reads this when it loads.
 if (args[0] === 'dev') process.env.GRPC_VERBOSITY ??= 'NONE';

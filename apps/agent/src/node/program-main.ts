@@ -1,8 +1,6 @@
 import { createReadStream, existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AgentError } from '@commitlog/cluster';
-import { useCrc32 } from '@commitlog/record';
-import { crc32 } from '@node-rs/crc32';
 import { run } from '../command.js';
 import type { Configuration } from '../configuration/settings.js';
 import { startProblem } from '../start-problem.js';
@@ -10,6 +8,7 @@ import { agentOf, version } from './create-agent.js';
 import { collectDeadBuffers } from './dead-buffers.js';
 import { endProcess, endProcessNow } from './end-process.js';
 import { openLogOutput } from './log-output.js';
+import { useNativeCrc32 } from './native-crc32.js';
 
 /** Longer than any stop of a node whose disk works. Process managers usually wait for 60 s. */
 const stopMsMax = 30_000;
@@ -63,8 +62,7 @@ async function serve(configuration: Configuration, warnings: readonly string[]):
   refuseForgottenData(configuration);
   const logger = openLogOutput({ level: configuration['log-level'] });
   for (const warning of warnings) logger.warn({}, `configuration: ${warning}`);
-  // It uses the processor's instructions for checksums, which the zlib of Node.js does not on x64.
-  useCrc32(crc32);
+  useNativeCrc32();
   collectDeadBuffers();
   const { promise: end, resolve: ended } = Promise.withResolvers<number>();
   const agent = agentOf(configuration, { logger, onFailed: () => ended(1) });

@@ -25,3 +25,8 @@ export async function runProgram(args: readonly string[], commandName = 'commitl
   paceCompiler();
   return await main(args, commandName);
 }
+
+/** Makes the checksums of long batches as fast in this process as they are in an agent. */
+export async function loadNativeCrc32(): Promise<void> {
+  (await import('./native-crc32.js')).useNativeCrc32();
+}

@@ -1,6 +1,10 @@
+/** With options, `toLocaleString` creates a format for each call, which is slow in a long table. */
+let whole: Intl.NumberFormat | undefined;
+
 /** A whole number with thousands separators: `1,048,576`. */
 export function count(value: number): string {
-  return value.toLocaleString('en-US', { maximumFractionDigits: 0 });
+  whole ??= new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
+  return whole.format(value);
 }
 
 /** A number and a noun: `1 segment`, `6 segments`. */
