@@ -65,8 +65,8 @@ export const benchmarks = {
     builds: ['prepare'],
   },
   bucket: {
-    measures: 'backups and archived reads in an S3 bucket compared with plain transfers and with a disk',
-    minutes: 9,
+    measures: 'backups on a disk and in an S3 bucket, the pause of their cut, and archived reads',
+    minutes: 11,
     main: 'harness/bench/bucket/main.ts',
     builds: ['prepare'],
   },

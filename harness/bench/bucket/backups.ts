@@ -4,82 +4,85 @@ import { join } from 'node:path';
 import type { S3Server } from '@commitlog/bucket/test-server';
 import { ProcessCluster, withoutElections } from '../../cluster/process-cluster.js';
 import { connectSdk } from '../../cluster/sdk.js';
-import { type Cost, costOf } from './command-cost.js';
-import { type Figures, figuresOf } from './figures.js';
-import { type PlainSeconds, timePlainTransfers } from './programs.js';
+import { costOf } from './command-cost.js';
+import { type Figures, figuresOf, type Measurement } from './figures.js';
+import type { Place } from './places.js';
+import { timePlainCopy, writeRandomFile } from './plain-copy.js';
+import { timePlainTransfers } from './programs.js';
 import { appendRandom } from './random-records.js';
 
-/** `delayed` is the bucket behind the proxy. */
-const places = ['directory', 'bucket', 'delayed'] as const;
-type Place = (typeof places)[number];
-
-/** The plain transfer with which each command is compared. */
-const directions = { backup: 'upload', verify: 'download', restore: 'download' } as const;
-type Command = keyof typeof directions;
-
-interface Turn extends Readonly<Record<Command, Cost>> {
-  readonly place: Place;
-  readonly plain: PlainSeconds | undefined;
+interface Settings {
+  readonly megabytes: number;
+  readonly rounds: number;
+  readonly places: readonly Place[];
 }
+
+type Command = 'backup' | 'verify' | 'restore';
+type Turn = Readonly<Record<Command, Measurement>>;
 
 const log = 'orders';
 
-/** Measures all places in rounds, and then the delayed bucket once with ten times the data. */
+/**
+ * Measures the places in rounds, and then the delayed bucket once with ten times the data. In a
+ * directory, `backup` and `restore` each follow a plain copy, so that both meet the same load.
+ */
 export async function measureBackups(
-  { megabytes, rounds }: { readonly megabytes: number; readonly rounds: number },
+  { megabytes, rounds, places }: Settings,
   server: S3Server,
   delayedEndpoint: string,
 ): Promise<object> {
   const cluster = await ProcessCluster.launch({ nodes: 1, flags: withoutElections });
+  const plainFile = join(cluster.dir, 'plain');
   const turnOf = async (place: Place, sizeMb: number): Promise<Turn> => {
     const environment = {
       ...server.environment,
       AWS_ENDPOINT_URL_S3: place === 'delayed' ? delayedEndpoint : server.endpoint,
     };
-    const address = place === 'directory' ? 'backup' : server.newUrl();
+    const isLocal = place === 'directory';
+    const address = isLocal ? 'backup' : server.newUrl();
+    const plain = isLocal ? undefined : await timePlainTransfers(server.newUrl(), sizeMb * 1e6, environment);
+    const measure = async (args: readonly string[], plainSeconds: number | undefined): Promise<Measurement> => ({
+      ...(await costOf(cluster, args, environment)),
+      plainSeconds,
+    });
+    const restore = ['restore', address, 'restored', '--node-id', 'n1'];
     const turn = {
-      place,
-      plain: place === 'directory' ? undefined : await timePlainTransfers(server.newUrl(), sizeMb * 1e6, environment),
-      backup: await costOf(cluster, ['backup', address], environment),
-      verify: await costOf(cluster, ['log', 'verify', address], environment),
-      restore: await costOf(cluster, ['restore', address, 'restored', '--node-id', 'n1'], environment),
+      backup: await measure(['backup', address], plain?.upload ?? (await timePlainCopy(plainFile))),
+      verify: await measure(['log', 'verify', address], plain?.download),
+      restore: await measure(restore, plain?.download ?? (await timePlainCopy(plainFile))),
     };
     for (const name of ['backup', 'restored']) await rm(join(cluster.dir, name), { recursive: true, force: true });
-    console.error(`${sizeMb} MB: ${JSON.stringify(turn)}`);
+    console.error(`${sizeMb} MB, ${place}: ${JSON.stringify(turn)}`);
     return turn;
   };
   const sdk = await connectSdk(cluster, { deadlineMs: 120_000 });
   // A small log would move to files of its own during the rounds.
   await sdk.logs.create(log, { replicas: 1 });
   await appendRandom(sdk.log(log), megabytes);
-  const turns: Turn[] = [];
+  if (places.includes('directory')) await writeRandomFile(plainFile, megabytes);
+  const turns = places.map((): Turn[] => []);
   for (let round = 0; round < rounds; round += 1) {
-    // Each round begins with another place.
-    for (const at of places.keys()) turns.push(await turnOf(places[(round + at) % places.length]!, megabytes));
+    for (const step of places.keys()) {
+      // Each round begins with another place.
+      const at = (round + step) % places.length;
+      turns[at]!.push(await turnOf(places[at]!, megabytes));
+    }
   }
-  await appendRandom(sdk.log(log), 9 * megabytes);
-  const delayedTenfold = summaryOf([await turnOf('delayed', 10 * megabytes)], 10 * megabytes);
+  const report = Object.fromEntries(places.map((place, at) => [place, summaryOf(turns[at]!, megabytes)]));
+  if (places.includes('delayed')) {
+    await appendRandom(sdk.log(log), 9 * megabytes);
+    report.delayedTenfold = summaryOf([await turnOf('delayed', 10 * megabytes)], 10 * megabytes);
+  }
   await sdk.close();
   await cluster.stop();
-  const summaryAt = (place: Place): object =>
-    summaryOf(
-      turns.filter((turn) => turn.place === place),
-      megabytes,
-    );
-  return {
-    megabytes,
-    rounds,
-    directory: summaryAt('directory'),
-    bucket: summaryAt('bucket'),
-    delayed: summaryAt('delayed'),
-    delayedTenfold,
-  };
+  return { megabytes, rounds, ...report };
 }
 
 function summaryOf(turns: readonly Turn[], megabytes: number): Record<Command, Figures> {
-  const of = (command: Command): Figures => {
-    const rounds = turns.map((turn) => ({ ...turn[command], plainSeconds: turn.plain?.[directions[command]] }));
-    return figuresOf(rounds, megabytes);
-  };
+  const of = (command: Command): Figures =>
+    figuresOf(
+      turns.map((turn) => turn[command]),
+      megabytes,
+    );
   return { backup: of('backup'), verify: of('verify'), restore: of('restore') };
 }

@@ -1,8 +1,8 @@
 import { median, rounded } from '../../../scripts/kit/statistics.js';
 import type { Cost } from './command-cost.js';
 
-export interface Measurement extends Cost {
-  /** For a plain transfer of the same size, in the same turn. */
+export interface Measurement extends Pick<Cost, 'seconds' | 'peakRssMb'> {
+  /** For a plain transfer or copy of the same size, in the same turn. */
   readonly plainSeconds: number | undefined;
 }
 
@@ -12,7 +12,7 @@ export interface Figures {
   readonly range: readonly [slowest: number, fastest: number];
   readonly peakRssMb: number;
   readonly plainMbPerSecond?: number;
-  /** The speed, divided by that of the plain transfer in the same turn. */
+  /** The speed, divided by that of the plain transfer or copy in the same turn. */
   readonly ofPlain?: number;
 }
 

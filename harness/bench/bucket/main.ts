@@ -1,9 +1,12 @@
 /**
- * Commitlog with SeaweedFS on loopback, compared with plain transfers to the same server.
+ * Backups and the archive, in a directory and with SeaweedFS on loopback. They are compared with a
+ * plain copy, and with plain transfers to the same server.
  *
- *     pnpm bench bucket [--megabytes N] [--rounds N] [--logs N] [--only A,B] [--json]
+ *     pnpm bench bucket [--only A,B] [--places A,B] [--rounds N] [--megabytes N] [--logs N]
+ *       [--nodes N] [--busy-logs N] [--all-logs N] [--appends-per-second N] [--json]
  *
- * The parts are `backups`, by default of 64 MB, `unchanged`, and `archive`, of 200 MB.
+ * The parts are `backups`, by default of 64 MB, `small-logs`, `archive`, of 200 MB, and `cut`.
+ * --places applies to the first two, --logs to `small-logs`, and the second line to `cut`.
  * With --json the last line of standard output has one field for each part.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,26 +16,36 @@ import { startBucketProxy } from '../../cluster/bucket-proxy.js';
 import { exitOnInterrupt } from '../../cluster/interrupt.js';
 import { measureArchivedReads } from './archived-reads.js';
 import { measureBackups } from './backups.js';
-import { measureUnchanged } from './unchanged.js';
+import { measureCutPause } from './cut-pause.js';
+import { allPlaces } from './places.js';
+import { measureSmallLogs } from './small-logs.js';
 
 const delayMs = 30;
-const names = ['backups', 'unchanged', 'archive'] as const;
+const names = ['backups', 'small-logs', 'archive', 'cut'] as const;
 
 const flags = readFlags('pnpm bench bucket', {
   megabytes: integer({ min: 1, max: 2000, default: undefined }),
   rounds: integer({ min: 1, max: 99, default: 3 }),
   logs: integer({ min: 1, max: 20_000, default: 2000 }),
+  nodes: integer({ min: 1, max: 5, default: 3 }),
+  busyLogs: integer({ min: 1, max: 10_000, default: 1000 }),
+  // A cluster may have 50,000 logs, including its own.
+  allLogs: integer({ min: 1, max: 49_980, default: 1000 }),
+  appendsPerSecond: integer({ min: 1, max: 100_000, default: 1000 }),
   only: someOf(names),
+  places: someOf(allPlaces),
 });
+const places = flags.places ?? allPlaces;
 const server = await startS3Server();
 exitOnInterrupt(() => server.close());
 try {
   using proxy = await startBucketProxy(server.endpoint, () => sleep(delayMs));
   const parts: Record<(typeof names)[number], () => Promise<object>> = {
-    backups: () => measureBackups({ ...flags, megabytes: flags.megabytes ?? 64 }, server, proxy.endpoint),
-    unchanged: () => measureUnchanged(flags, server),
+    backups: () => measureBackups({ ...flags, places, megabytes: flags.megabytes ?? 64 }, server, proxy.endpoint),
+    'small-logs': () => measureSmallLogs({ ...flags, places }, server),
     // Several times the node's cache, which is then full at both sizes.
     archive: () => measureArchivedReads({ ...flags, megabytes: flags.megabytes ?? 200 }, server, proxy.endpoint),
+    cut: () => measureCutPause(flags),
   };
   const report: Record<string, object> = {};
   for (const name of flags.only ?? names) report[name] = await parts[name]();

@@ -6,7 +6,7 @@ import type { S3Server } from '@commitlog/bucket/test-server';
 import type { ProcessCluster } from '../../cluster/process-cluster.js';
 import { sdkSettingsOf } from '../../cluster/sdk.js';
 
-export interface PlainSeconds {
+interface PlainSeconds {
   readonly upload: number;
   readonly download: number;
 }
@@ -22,6 +22,24 @@ export function timeRead(
   log: string,
 ): Promise<{ readonly seconds: number; readonly bytes: number }> {
   return resultOf('timed-read.ts', [JSON.stringify(sdkSettingsOf(cluster)), warmUpLog, log], {});
+}
+
+/** In ms since 1970, so that processes can compare them. */
+export interface Period {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+export interface TimedCut {
+  readonly during: Period;
+  /** A later period of the same length, without a cut. */
+  readonly without: Period;
+  readonly logsWithoutEnd: number;
+}
+
+/** Decoding the description of many logs would delay the appends of this process. */
+export function timeCuts(cluster: ProcessCluster, rounds: number): Promise<readonly TimedCut[]> {
+  return resultOf('timed-cuts.ts', [JSON.stringify(sdkSettingsOf(cluster)), String(rounds)], {});
 }
 
 async function resultOf<T>(file: string, args: readonly string[], env: NodeJS.ProcessEnv): Promise<T> {
