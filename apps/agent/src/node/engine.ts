@@ -40,12 +40,13 @@ const closedPath = /\/fd\/([3-9]|1\d)$/;
  * program has done anything else.
  *
  * Windows cannot replace a program, so it continues with V8's defaults there. So does a process
- * with an IPC channel to its parent, or an open file among its arguments, which would be lost.
+ * with an IPC channel to its parent, or an open file in its arguments or its environment, which
+ * would be lost.
  */
 export function restartWithEngineOptions(): void {
   const { platform, channel, execPath, execArgv, argv, env } = process;
   if (platform === 'win32' || channel !== undefined) return;
   if (engineOptions.every((option) => execArgv.includes(option))) return;
-  if (argv.some((argument) => closedPath.test(argument))) return;
+  if ([...argv, ...Object.values(env)].some((text = '') => closedPath.test(text))) return;
   process.execve!(execPath, [execPath, ...engineOptions, ...execArgv, ...argv.slice(1)], env);
 }
