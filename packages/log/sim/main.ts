@@ -17,6 +17,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { type Fault, faults } from '@commitlog/simulation';
 import { bundleWorker } from '@commitlog/simulation/mutants';
+import { compilerOptions } from '../../../scripts/kit/compiler-options.mjs';
 import { integerFlag } from '../../../scripts/kit/integer-flag.mjs';
 import { commitSeed } from '../../../scripts/kit/seed.mjs';
 import { temporaryDirectory } from '../../../scripts/kit/temporary.mjs';
@@ -74,7 +75,7 @@ async function bundledWorker(): Promise<string> {
 
 /** Runs one process on its shard. An exit without a report is a failure of the test itself. */
 function run(request: ShardRequest): Promise<ShardReport> {
-  const worker = fork(program, { execArgv: [] });
+  const worker = fork(program, { execArgv: [...compilerOptions] });
   return new Promise((resolve, reject) => {
     worker.on('message', (message: ShardReport | ShardProgress) => {
       if (message.kind === 'report') resolve(message);
