@@ -19,6 +19,8 @@ import { orders } from './actors/orders.js';
 import { payments } from './actors/payments.js';
 import { previews } from './actors/previews.js';
 import { quotas } from './actors/quotas.js';
+import { restorePoints } from './actors/restore-points.js';
+import { tickets } from './actors/tickets.js';
 import { workers } from './actors/workers.js';
 import { type Fault, Model, patienceMs } from './model.js';
 import { Operator } from './operator.js';
@@ -28,6 +30,8 @@ export interface EverythingOutcome extends Record<Fault, number> {
   readonly actions: number;
   /** Acknowledged in `orders`, `customers` and `payments`. */
   readonly records: number;
+  /** Restore points that were restored and judged. */
+  readonly checkedPoints: number;
   readonly passed: boolean;
 }
 
@@ -40,7 +44,9 @@ const actors: Record<string, Actor> = {
   previews,
   workers,
   chain,
+  tickets,
   backups,
+  restorePoints,
   quotas,
   kafka,
   machines,
@@ -81,7 +87,9 @@ export async function runEverything(site: Site): Promise<EverythingOutcome> {
   await within(patienceMs, 'the readers', readers.stop());
   site.cluster.checkRunning();
   const records = sum([model.orders, model.customers, model.payments].map(({ ledger }) => ledger.acknowledged));
-  return { seed, actions, records, ...model.counts, passed: Object.values(model.counts).every((count) => count === 0) };
+  const { counts, checkedPoints } = model;
+  const passed = Object.values(counts).every((count) => count === 0);
+  return { seed, actions, records, checkedPoints, ...counts, passed };
 }
 
 async function createWorld({ cluster, disks, network, cleanups }: Site, durationMs: number): Promise<World> {

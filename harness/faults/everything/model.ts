@@ -12,8 +12,18 @@ import { Ledger, type Numbered } from '../../load/ledger.js';
  * 3. A command that succeeds has had its effect: `withoutEffect`.
  * 4. On a healthy cluster, every valid command succeeds in time (`failedCommands`), and all
  *    programs keep running and catch up (`stuck`).
+ * 5. Each restore point that is called a cut is a state that the cluster had: `impossiblePoints`.
+ *    See `point-rules.ts`.
  */
-export const faults = ['lost', 'duplicated', 'skipped', 'withoutEffect', 'failedCommands', 'stuck'] as const;
+export const faults = [
+  'lost',
+  'duplicated',
+  'skipped',
+  'withoutEffect',
+  'failedCommands',
+  'stuck',
+  'impossiblePoints',
+] as const;
 export type Fault = (typeof faults)[number];
 
 /** What "in time" means: an open transaction, a failover and a quota together take less. */
@@ -112,13 +122,18 @@ export class Model {
     withoutEffect: 0,
     failedCommands: 0,
     stuck: 0,
+    impossiblePoints: 0,
   };
+  /** Number of restore points that were judged by rule 5. */
+  checkedPoints = 0;
   /** Partitioned. Nearly all features meet here. */
   readonly orders: PromisedLog = new PromisedLog('orders');
   /** Compacted. */
   readonly customers: PromisedLog = new PromisedLog('customers');
   /** Partitioned, and busy during faults. No command removes its records. */
   readonly payments: PromisedLog = new PromisedLog('payments');
+  /** Plain. Other logs and a cursor depend on its records. */
+  readonly tickets: PromisedLog = new PromisedLog('tickets');
   readonly #note: (line: string) => void;
   readonly #reported: Fault[] = [];
   #isOver = false;
