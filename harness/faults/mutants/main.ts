@@ -21,7 +21,7 @@ import { stepPrinter } from '../../../scripts/kit/output.js';
 import { root } from '../../../scripts/workspace.mjs';
 import { exitOnInterrupt } from '../../cluster/interrupt.js';
 import { faults } from '../everything/model.js';
-import { mutants } from './mutants.js';
+import { mutants, type ScenarioMutant } from './mutants.js';
 
 interface Hunt {
   readonly name: string;
@@ -85,9 +85,10 @@ async function build({ patches }: Mutant, dir: string): Promise<void> {
 }
 
 /** A scenario that is skipped or fails for another reason has caught nothing. */
-async function hunt({ name }: Mutant, dir: string): Promise<Hunt> {
+async function hunt({ name, seconds: runSeconds }: ScenarioMutant, dir: string): Promise<Hunt> {
   const beganMs = performance.now();
   const args = [...process.execArgv, 'harness/faults/main.ts', 'everything', '--seed', `${flags.seed}`];
+  if (runSeconds !== undefined) args.push('--seconds', `${runSeconds}`);
   const scenario = spawn(process.execPath, args, { cwd: dir, stdio: ['ignore', 'pipe', 'inherit'] });
   const ended = once(scenario, 'close');
   const signal = AbortSignal.any([interrupt.signal, AbortSignal.timeout(limitMs)]);

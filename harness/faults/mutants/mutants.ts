@@ -1,7 +1,12 @@
 import type { Mutant } from '@commitlog/simulation/mutants';
 
+export interface ScenarioMutant extends Mutant {
+  /** A shorter run, for a bug that shows only in the checks at its end. Default: five minutes. */
+  readonly seconds?: number;
+}
+
 /** Planted bugs that show only if a fault meets a call at the right step. */
-export const mutants: readonly Mutant[] = [
+export const mutants: readonly ScenarioMutant[] = [
   {
     name: 'retry-of-an-earlier-term-is-new',
     trap: 'a batch that a former leader has committed is stored again when its producer retries',
@@ -21,6 +26,23 @@ export const mutants: readonly Mutant[] = [
         file: 'packages/groups/src/transactions/markers.ts',
         find: "const refusal = marker.kind === 'begin' ?",
         replace: "if (marker.kind !== 'begin') return 'written'; const refusal = marker.kind === 'begin' ?",
+      },
+    ],
+  },
+  {
+    name: 'backup-ignores-the-cut',
+    trap: 'a backup copies each log up to a later end of its own, and still calls the point a cut',
+    seconds: 30,
+    patches: [
+      {
+        file: 'apps/backup/src/run/cluster-state.ts',
+        find: '{ ...cut, cutId: cut.id,',
+        replace: '{ ...cut, ends: new Map(), cutId: cut.id,',
+      },
+      {
+        file: 'apps/backup/src/run/cluster-backup.ts',
+        find: 'outcomes.filter((outcome) => outcome.isAtCut).length + deleted.length === outcomes.length',
+        replace: 'true',
       },
     ],
   },
