@@ -15,6 +15,8 @@ export interface CommandOptions {
   readonly environment?: NodeJS.ProcessEnv;
   /** Sends SIGKILL when it aborts. */
   readonly kill?: AbortSignal;
+  /** Gets the standard error of a command that has succeeded. */
+  readonly onMessages?: ((text: string) => void) | undefined;
 }
 
 /**
@@ -26,7 +28,7 @@ export interface CommandOptions {
 export async function runCommand(
   cluster: ProcessCluster,
   args: readonly string[],
-  { main = installedProgram[0]!, input = '', environment, kill }: CommandOptions = {},
+  { main = installedProgram[0]!, input = '', environment, kill, onMessages }: CommandOptions = {},
 ): Promise<string> {
   const { ca, cert, key } = cluster.tlsFiles('writer');
   const env = {
@@ -37,5 +39,7 @@ export async function runCommand(
   const running = execute(process.execPath, [main, ...args], { cwd: cluster.dir, env, maxBuffer: outputBytesMax });
   kill?.addEventListener('abort', () => running.child.kill('SIGKILL'));
   running.child.stdin!.end(input);
-  return (await running).stdout;
+  const { stdout, stderr } = await running;
+  onMessages?.(stderr);
+  return stdout;
 }

@@ -1,31 +1,25 @@
 import { deepStrictEqual } from 'node:assert';
 import type { S3Server } from '@commitlog/bucket/test-server';
 import type { Commitlog } from '@commitlog/client';
-import type { ProcessCluster } from '../cluster/process-cluster.js';
 import { ArchivedLog } from './archived-log.js';
+import { type Copied, requireCutRefused } from './backup-cuts.js';
 import { withRestored } from './old-backup.js';
-import { currentRelease, runRelease } from './release.js';
+import { currentRelease, runRelease, since } from './release.js';
 import type { Clients, StoredData, Writer } from './stored-data.js';
 
-/** What `backup` and `restore` print for each log. Only `backup` has `added`. */
-interface CopiedLog {
-  readonly log: string;
-  readonly firstOffset: number;
-  readonly nextOffset: number;
-  readonly added?: number;
-}
+type CopiedLog = Copied['logs'][number];
 
 /** An archived log, and a backup of the cluster in a bucket. */
 export class BucketData implements StoredData {
-  readonly #cluster: ProcessCluster;
+  readonly #writer: Writer;
   readonly #server: S3Server;
   readonly #archived: ArchivedLog;
   readonly #backupUrl: string;
   /** The logs that the old release has backed up. */
   #backedUp: readonly CopiedLog[] = [];
 
-  private constructor(cluster: ProcessCluster, server: S3Server, archived: ArchivedLog) {
-    this.#cluster = cluster;
+  private constructor(writer: Writer, server: S3Server, archived: ArchivedLog) {
+    this.#writer = writer;
     this.#server = server;
     this.#archived = archived;
     this.#backupUrl = server.newUrl();
@@ -33,10 +27,9 @@ export class BucketData implements StoredData {
 
   /** Call this after the old release has written its other data, so that the backup has it. */
   static async write(writer: Writer, server: S3Server): Promise<BucketData> {
-    const { cluster, release } = writer;
     await server.start();
-    const data = new BucketData(cluster, server, await ArchivedLog.write(writer));
-    data.#backedUp = await data.#copy(release, `backup ${data.#backupUrl}`);
+    const data = new BucketData(writer, server, await ArchivedLog.write(writer));
+    data.#backedUp = await data.#copy(writer.release, `backup ${data.#backupUrl}`);
     deepStrictEqual(data.#archivedIn(data.#backedUp).nextOffset, data.#archived.endOffset);
     return data;
   }
@@ -65,16 +58,20 @@ export class BucketData implements StoredData {
   /** This release adds only the new records, and a cluster from that backup serves all. */
   async #continueBackup(): Promise<void> {
     const { endOffset } = this.#archived;
-    const { nextOffset, added } = this.#archivedIn(await this.#copy(currentRelease, `backup ${this.#backupUrl}`));
+    const { isCut, logs }: Copied = JSON.parse(await this.#run(currentRelease, `backup ${this.#backupUrl} --json`));
+    const { nextOffset, added } = this.#archivedIn(logs);
     const newRecords = endOffset - this.#archivedIn(this.#backedUp).nextOffset;
-    deepStrictEqual({ nextOffset, added }, { nextOffset: endOffset, added: newRecords });
+    deepStrictEqual({ isCut, nextOffset, added }, { isCut: true, nextOffset: endOffset, added: newRecords });
+    if (this.#writer.protocol < since.backupCuts) {
+      await requireCutRefused(this.#writer, this.#backupUrl, this.#server.environment);
+    }
     const archiveUrl = this.#server.newUrl();
     const settings = {
       name: 'restored-from-bucket',
       source: `${this.#backupUrl} --log ${this.#archived.name} --archive ${archiveUrl}`,
       environment: { ...this.#server.environment, COMMITLOG_ARCHIVE_URL: archiveUrl },
     };
-    await withRestored(this.#cluster, settings, (restored) => this.#archived.requireCurrent(restored));
+    await withRestored(this.#writer.cluster, settings, (restored) => this.#archived.requireCurrent(restored));
   }
 
   #archivedIn(logs: readonly CopiedLog[]): CopiedLog {
@@ -88,7 +85,7 @@ export class BucketData implements StoredData {
   }
 
   #run(release: string, line: string): Promise<string> {
-    return runRelease(this.#cluster, release, line, { environment: this.#server.environment });
+    return runRelease(this.#writer.cluster, release, line, { environment: this.#server.environment });
   }
 }
 

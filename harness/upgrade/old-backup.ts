@@ -3,8 +3,9 @@ import { cp, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Commitlog } from '@commitlog/client';
 import { ProcessCluster } from '../cluster/process-cluster.js';
+import { type Copied, requireCutRefused } from './backup-cuts.js';
 import { namedLogs } from './named-logs.js';
-import { connectRelease, currentRelease, programOf, runRelease, valuesOf } from './release.js';
+import { connectRelease, currentRelease, programOf, runRelease, since, valuesOf } from './release.js';
 import type { StoredData, Writer } from './stored-data.js';
 import type { WrittenData } from './written-data.js';
 
@@ -32,14 +33,23 @@ export async function requireRestored(
   });
 }
 
-/** This release adds to the backup, and a restore then has all records that the cluster has. */
-export async function requireContinued(cluster: ProcessCluster, client: Commitlog): Promise<void> {
-  await runRelease(cluster, currentRelease, `backup ${backup}`);
+/**
+ * This release adds a cut to the backup, and copies only the new records. A restore then has all
+ * records that the cluster has.
+ */
+export async function requireContinued(writer: Writer, written: WrittenData, client: Commitlog): Promise<void> {
+  const { cluster, protocol } = writer;
+  const copied: Copied = JSON.parse(await runRelease(cluster, currentRelease, `backup ${backup} --json`));
+  deepStrictEqual(copied.isCut, true);
+  if (protocol < since.backupCuts) await requireCutRefused(writer, backup);
   const out = await runRelease(cluster, currentRelease, `restore ${backup} continued --node-id n1 --json`);
   const { logs } = JSON.parse(out) as { logs: { log: string; records: number }[] };
   for (const name of ['default', ...namedLogs]) {
     const { length } = await valuesOf(client, name, 'linearizable');
-    deepStrictEqual({ name, records: logs.find(({ log }) => log === name)?.records }, { name, records: length });
+    const records = logs.find(({ log }) => log === name)?.records;
+    const added = copied.logs.find(({ log }) => log === name)?.added;
+    const old = name === 'default' ? written.values.length : 1;
+    deepStrictEqual({ name, records, added }, { name, records: length, added: length - old });
   }
 }
 

@@ -1,5 +1,6 @@
 import type { S3Server } from '@commitlog/bucket/test-server';
 import { AgedCarrier } from './aged-carrier.js';
+import { BackupsWithoutCut } from './backup-cuts.js';
 import { BucketData } from './bucket-data.js';
 import { CompactedLog } from './compacted-log.js';
 import { GrownLog } from './grown-log.js';
@@ -43,6 +44,7 @@ export async function writeOldData(writer: Writer, server: S3Server | undefined)
     data.push(await Quotas.write(writer), await RestorePoints.write(writer));
   }
   if (NumericConcurrency.concerns(protocol)) data.push(await NumericConcurrency.write(writer, 'numeric'));
+  if (BackupsWithoutCut.concerns(protocol)) data.push(await BackupsWithoutCut.write(writer, server));
   if (server !== undefined) data.push(await BucketData.write(writer, server));
   if (protocol >= since.backups) await backUp(writer);
   await transactions?.open(writer.client);

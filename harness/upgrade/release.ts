@@ -27,6 +27,7 @@ export const since = {
   /** The SDK takes durations as text. Before, it took numbers. */
   units: 17,
   progressInBackups: 18,
+  backupCuts: 19,
 } as const;
 
 /**
@@ -101,7 +102,7 @@ export function runRelease(
   cluster: ProcessCluster,
   release: string,
   line: string,
-  options: Pick<CommandOptions, 'input' | 'environment'> = {},
+  options: Pick<CommandOptions, 'input' | 'environment' | 'onMessages'> = {},
 ): Promise<string> {
   return runCommand(cluster, line.split(' '), { main: join(release, 'apps/cli/dist/main.js'), ...options });
 }

@@ -64,7 +64,7 @@ export async function upgradeFrom(settings: UpgradeSettings, say: Say): Promise<
   await requireLargeRecords(cluster);
   say('this release restores the old backup');
   await requireRestored(cluster, written, data);
-  if (protocol >= since.backups) await requireContinued(cluster, current);
+  if (protocol >= since.backups) await requireContinued(writer, written, current);
   say('the log has no work, and sleeps');
   await requireSleep(cluster);
   return result;
