@@ -187,7 +187,8 @@ export class Cuts {
     await visitInTurns(all, clock, (log) => {
       if (!isWanted(log.name, partitionedNameOf(log))) return;
       if (!permissions.may('any', log)) {
-        hasHiddenLogs = true;
+        // With a name, this would tell whether that log exists.
+        hasHiddenLogs = name === '';
         return;
       }
       const mayRead = permissions.may('consume', log) && groups.mayConsume(caller.principal, log);

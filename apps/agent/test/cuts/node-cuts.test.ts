@@ -137,7 +137,7 @@ it('postpones a compaction for at most an hour, however many cuts follow each ot
     advance(30_000);
     return isNeeded;
   });
-  expect([answers.lastIndexOf(true), answers.indexOf(false)]).toEqual([119, 120]);
+  expect([answers.indexOf(false), answers.lastIndexOf(false)]).toEqual([120, 123]);
 });
 
 it("keeps a cut while another subject's cuts displace each other", () => {

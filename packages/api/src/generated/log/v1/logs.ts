@@ -820,7 +820,7 @@ export interface TakeCutResponse {
   partitioned: PartitionedLogDescription[];
   /** Without members, lag and status. A group with many logs has several entries. */
   groups: DescribeGroupResponse[];
-  /** Whether the cluster has logs or groups that the caller may not see. */
+  /** Whether the cluster has logs or groups that the caller may not see. False with a `name`. */
   hasHiddenLogs: boolean;
   hasHiddenGroups: boolean;
 }
