@@ -184,7 +184,7 @@ it('leaves out a log that is deleted after the last cut, and says so', async () 
   await create(1);
   afterCuts((count) => client.logs.delete(`brief-${count}`).then(() => create(count + 1)));
   const onWarning = vi.fn<(message: string) => void>();
-  expect(await backUp(place, client, { onWarning })).toMatchObject({ isCut: true, failures: [] });
+  expect(await backUp(place, client, { onWarning })).toMatchObject({ isCut: true, isIncomplete: true, failures: [] });
   expect(onWarning.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/deleted before.*brief-4/s)]);
 });
 

@@ -3,7 +3,6 @@ import type { LogDescription } from '@commitlog/client';
 import { LogError } from '@commitlog/log';
 import { hasErrorCode, mapAtOnce } from '@commitlog/runtime';
 import type { BackedUpLog } from '../backup-contents.js';
-import { copyNamed } from '../backup-place.js';
 import { type ExpectedError, isExpected, isUnreached } from '../errors.js';
 import { BrokenOff } from './backup-log.js';
 import type { ClusterState } from './cluster-state.js';
@@ -29,6 +28,8 @@ interface Settings extends Pick<LogToUpdate, 'owned' | 'mayHaveGap' | 'isRestore
   readonly state: ClusterState;
   /** The entries of the last run, by the id that their log has in the cluster. */
   readonly entries: ReadonlyMap<string, BackedUpLog>;
+  /** The directories of all copies in the backup. */
+  readonly stored: ReadonlySet<string>;
   /** What this run has copied for an earlier cut, by the id of the log. */
   readonly earlier: ReadonlyMap<string, UpdatedLog>;
   /** The ids of the logs that have overtaken an earlier cut of this run. */
@@ -79,7 +80,7 @@ export class BackupRun {
     const { client, place } = this.#with;
     const lease = new CompactionLease(this.#settings.state, client, place.clock);
     try {
-      const logs = await this.#withoutUnchanged(lease);
+      const logs = this.#withoutUnchanged(lease);
       await this.#copy(logs, { needsQuorum: true, lease });
       // One slow election delays many logs at once, so each gets a second attempt.
       const unreached = logs.filter((log) => {
@@ -94,14 +95,13 @@ export class BackupRun {
   }
 
   /** Completes the logs that need no read, so that the time of a run follows what has changed. */
-  async #withoutUnchanged(lease: CompactionLease): Promise<readonly LogDescription[]> {
-    const { state, earlier, repairs, isSameCluster } = this.#settings;
+  #withoutUnchanged(lease: CompactionLease): readonly LogDescription[] {
+    const { state, earlier, stored, repairs, isSameCluster } = this.#settings;
     const { place } = this.#with;
-    const copies = new Set(await place.copies());
     const unchanged = state.logs.flatMap((log) => {
       const old = this.#entryOf(log);
       const isTrusted = earlier.has(log.id) || (isSameCluster && !repairs);
-      if (!isTrusted || old?.directory === undefined || !copies.has(copyNamed(old.directory))) return [];
+      if (!isTrusted || old?.directory === undefined || !stored.has(old.directory)) return [];
       const updated = this.#atCut.get(log.id)?.unchanged(log, old);
       return updated === undefined ? [] : { log, updated };
     });
@@ -184,15 +184,18 @@ export class BackupRun {
       this.#with.onProgress(log.name, recordsLeft);
     };
     const old = this.#entryOf(log);
+    const wasBound = (old ?? this.#settings.entries.get(log.id))?.boundTo !== undefined;
     const toUpdate: LogToUpdate = {
       ...{ ...this.#settings, log, old, onBatch },
+      // `default` would otherwise continue the copy from a still earlier cluster.
+      ...(wasBound && old === undefined && { owned: this.#settings.stored.union(this.#settings.owned) }),
       untilOffset: atCut?.end.endOffset,
       consistency: outcome.error === undefined ? 'linearizable' : 'committed',
       endsAtStableEnd: true,
       repairs: this.#settings.repairs && outcome.updated === undefined,
     };
     const now = await updateLog(toUpdate, this.#with);
-    const isBound = now.entry.hasTransactions || (old ?? this.#settings.entries.get(log.id))?.boundTo !== undefined;
+    const isBound = wasBound || now.entry.hasTransactions;
     const copied = isBound ? { ...now, entry: { ...now.entry, boundTo: this.#identityOf(log) } } : now;
     const exact = log.state === 'created' ? copied : atCut?.entryOf(copied);
     outcome.updated = this.#withEarlier(exact ?? copied);

@@ -106,8 +106,10 @@ export async function updateBackup(
   // The last cut also counts without the logs that were deleted before their copy.
   const deleted = outcomes.filter(({ error, isOvertaken }) => isOvertaken && error?.code === 'LOG_NOT_FOUND');
   const isAtCut = outcomes.filter((outcome) => outcome.isAtCut).length + deleted.length === outcomes.length;
-  const needsNoLetters = groups.length === 0 || (isAtCut && deleted.length === 0);
-  const late = needsNoLetters ? [] : await answerTo(lateLetterLogs(copied.outcomes, client, signal));
+  const late =
+    isAtCut || groups.length === 0
+      ? deleted.flatMap(({ log }) => (log.deadLettersOf === undefined ? [] : log))
+      : await answerTo(lateLetterLogs(copied.outcomes, client, signal));
   const current = withoutLostDeadLetters(groups, late).map(withIds);
   const earlier = before.groups.map(withIds);
   const saved =
@@ -116,7 +118,7 @@ export async function updateBackup(
       : withEarlierCursors(current, earlier, completeLogs(outcomes, contents), partitioned);
   const kept = deniedGroups.map((denied) => withIds(denied.earlier));
   const hasFailures = failures.length + deniedGroups.length > 0 || contents.some(({ unreadable }) => unreadable);
-  const isIncomplete = hasFailures || hidden.logs || hidden.groups;
+  const isIncomplete = hasFailures || deleted.length > 0 || hidden.logs || hidden.groups;
   for (const log of contents) if (log.unreadable) options.onWarning(`the backup of ${unreadableText(log)}`);
   const isCut = isAtCut && !hasFailures;
   const gone = deleted.flatMap(({ log }) => (contents.some(({ id }) => id === log.id) ? [] : log.name));

@@ -2,7 +2,7 @@ import { ApiError } from '@commitlog/api';
 import type { Commitlog } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
 import { type BackedUpLog, type BackupContents, directoriesOf } from '../backup-contents.js';
-import type { OpenBackup } from '../backup-place.js';
+import { directoriesIn, type OpenBackup } from '../backup-place.js';
 import { BackupRun, type Outcome } from './backup-run.js';
 import type { RunOptions } from './cluster-backup.js';
 import { type ClusterState, stateOf } from './cluster-state.js';
@@ -55,8 +55,22 @@ export async function copyCut(
     const entries = earlierEntries(state.logs, before.logs);
     const mayHaveGap = checkCluster(place.name, before, { clusterId, entries }) === 'accepted';
     const isRestored = mayHaveGap && before.clusterId !== undefined && !isSameCluster;
+    const stored = new Set(await directoriesIn(place));
     const run = new BackupRun(
-      { clusterId, state, entries, earlier, overtaking, owned, mayHaveGap, isRestored, isSameCluster, repairs, signal },
+      {
+        clusterId,
+        state,
+        entries,
+        earlier,
+        overtaking,
+        owned,
+        stored,
+        mayHaveGap,
+        isRestored,
+        isSameCluster,
+        repairs,
+        signal,
+      },
       { ...options, ...components },
     );
     await run.copy();
