@@ -234,7 +234,7 @@ export function ownStartOf({ fork }: Pick<BackedUpLog, 'fork'>): number {
   return fork?.offset ?? 0;
 }
 
-/** A reader refuses an unknown version, because it would drop settings, or restore wrong records. */
+/** A reader refuses an unknown version, because it would drop settings or restore wrong records. */
 function versionFor({ name, partition, compaction, kafka, unreadable, hasBlanks, undecided }: BackedUpLog): number {
   if (undecided !== undefined) return 5;
   if (unreadable !== undefined || hasBlanks) return 4;

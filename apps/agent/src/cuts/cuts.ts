@@ -76,8 +76,8 @@ export class Cuts {
   }
 
   /**
-   * Takes a cut, and passes it on. A subject's calls run one after the other, so that it can neither
-   * fill the memory with copies of the store, nor keep others from their turns.
+   * Takes a cut, and passes it on. A subject's calls run one after the other, so that it can
+   * neither fill the memory with copies of the store, nor keep others from their turns.
    */
   async serve(name: string, caller: Caller, send: (cut: Cut) => Promise<void>): Promise<void> {
     const subject = subjectOf(caller.principal);

@@ -32,7 +32,7 @@ export async function stateOf(client: Commitlog, only: string | undefined, signa
   };
 }
 
-/** Reads the groups before the logs, so that the backup has all records that they have processed. */
+/** Reads the groups before the logs, so that the backup has all that they have processed. */
 async function stateWithoutCut(client: Commitlog, only: string | undefined): Promise<ClusterState> {
   const groups = only === undefined ? await groupsOf(client) : [];
   return {

@@ -84,8 +84,8 @@ export function backupCommand(parent: Command, invocation: Invocation): void {
     .addHelpText(
       'after',
       `
-Each run stores a restore point: all logs that you may read, with every record that was acknowledged before the command started, and
-the consumer groups that you may join, with their cursors. It waits for the transactions that are open at its start, and verifies what
+Each run stores a restore point: the logs that you may read and the consumer groups that you may join, as they were at one instant.
+It has every record that was acknowledged before the command started. The run waits for open transactions, and verifies what
 it has written. If it is interrupted, run it again. A log that cannot be read does not stop the others. To check a backup without the
 cluster, run commitlog log verify.
 

@@ -216,7 +216,7 @@ it('backs up `--log` while the catalog cannot list the logs', async () => {
   expect(result).toMatchObject({ status: 0, err: expect.stringContaining('the settings of "a" are not updated') });
 });
 
-/** A backup of the log `m`. The next run has no cut, and calls `change` when it has listed the logs. */
+/** A backup of the log `m`. The next run has no cut, and calls `change` after listing. */
 async function withChangeAfterListing(change: (cluster: Cluster) => Promise<unknown>, isListed = true) {
   const cluster = await started();
   await cluster.append('m', 'old');
