@@ -6,6 +6,7 @@ import {
   type Catalog,
   type CatalogLog,
   catalogIn,
+  logsMax,
   type PartitionedLog,
   partitionedNameOf,
   prefixes,
@@ -59,6 +60,8 @@ const holdMs = { first: 1000, max: 4000 } as const;
 const restFactor = 9;
 /** Size of the names that a cut concerns, unless it has all logs. 50,000 usual ones fit. */
 const nameBytesMax = 4 * 2 ** 20;
+/** No log has a longer id. */
+const idLengthMax = 64;
 
 /**
  * Takes cuts for backups (docs/internals/backup-cut.md). All nodes pause their appends and read the
@@ -94,7 +97,9 @@ export class Cuts {
     await call;
   }
 
-  async keep(request: inspectionV1.KeepCutRequest): Promise<void> {
+  async keep({ cutId, logIds }: inspectionV1.KeepCutRequest): Promise<void> {
+    // The nodes keep this list in memory.
+    const request = { cutId, logIds: logIds.filter((id) => id.length <= idLengthMax).slice(0, logsMax) };
     await askEach(this.#with.nodes(), (node) => node.keep(request));
   }
 

@@ -1,5 +1,4 @@
 import type { Handlers, logsV1, Principal } from '@commitlog/api';
-import { logsMax } from '@commitlog/catalog';
 import { type Clock, Pace } from '@commitlog/runtime';
 import type { Cut, Cuts } from '../cuts/cuts.js';
 import { described, describedPartitioned } from './log-descriptions.js';
@@ -13,7 +12,6 @@ export interface CutHandlersComponents {
 const pageLogs = 250;
 /** Number of responses without a pause. The description of a group may look at all logs. */
 const responsesPerTurn = 10;
-const idPattern = /^[\w-]{1,64}$/;
 
 /** The calls of `log.v1.Logs` with which a backup takes a cut. */
 export function cutHandlers({
@@ -30,9 +28,8 @@ export function cutHandlers({
         }
       }),
 
-    async keepCut({ cutId, logIds }) {
-      // No log has another id, and the nodes keep this list in memory.
-      await cuts.keep({ cutId, logIds: logIds.filter((id) => idPattern.test(id)).slice(0, logsMax) });
+    async keepCut(request) {
+      await cuts.keep(request);
       return {};
     },
   };

@@ -30,7 +30,12 @@ function node() {
   };
   const ends = new Map([['orders', endAt(5)]]);
   const member = { isLeader: true, appliedIndex: 9, status: { term: 1, lastIndex: 9 } };
-  const group = { member, ends: () => new Map(ends), confirm: vi.fn(async () => {}), watchAppends: () => () => {} };
+  const group = {
+    member,
+    ends: () => new Map(ends),
+    confirm: vi.fn<() => Promise<void>>(async () => {}),
+    watchAppends: () => () => {},
+  };
   const holds = new Set<(log: string) => boolean>();
   const cuts = new NodeCuts({
     clock,
@@ -71,7 +76,7 @@ it.each<[string, (node: Node) => unknown]>([
   ['has no quorum', ({ group }) => group.confirm.mockRejectedValue(new Error('unconfirmed'))],
   [
     'had another leader',
-    ({ group, member }) => group.confirm.mockImplementation(async () => void member.status.term++),
+    ({ group, member }) => group.confirm.mockImplementation(async () => void Object.assign(member.status, { term: 2 })),
   ],
 ])('has no end for a log that %s during the pause', async (_, change) => {
   const held = node();
