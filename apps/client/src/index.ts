@@ -46,8 +46,6 @@ export type {
   TransformTarget,
   WorkerSettings,
 } from './public/consumer.js';
-/** @internal */
-export type { CutEnd } from './public/cut.js';
 export type { Duration } from './public/duration.js';
 export type {
   GroupDetails,
@@ -67,6 +65,7 @@ export type {
   WaitingJob,
 } from './public/groups.js';
 export type { HandlerContext, Output, OutputRecord, TransformOutput } from './public/handler.js';
+/** @internal */
 export type {
   AdoptOptions,
   Archive,
@@ -77,6 +76,7 @@ export type {
   CompactionSettings,
   CompactionStatus,
   CompactOptions,
+  CutEnd,
   DeletedLog,
   ListOptions,
   LogChange,

@@ -5,10 +5,11 @@ import type { BackupChange, BackupPlace } from '../backup-place.js';
 import { BackupError } from '../errors.js';
 import { damageOf } from '../points.js';
 import { clockErrorOf, clockWarning } from './clock-check.js';
-import { type ClusterUpdate, type RunOptions, updateBackup } from './cluster-backup.js';
+import { type ClusterUpdate, updateBackup } from './cluster-backup.js';
 import { identify } from './log-identity.js';
 import { type OneLogUpdate, updateOneLog } from './one-log-backup.js';
 import { OpenTransactions } from './open-transactions.js';
+import type { RunOptions } from './run-options.js';
 import { removeUnneededRecords } from './unneeded-records.js';
 
 export interface BackupOptions {

@@ -3,25 +3,15 @@ import type { LogDescription } from '@commitlog/client';
 import { LogError } from '@commitlog/log';
 import { hasErrorCode, mapAtOnce } from '@commitlog/runtime';
 import type { BackedUpLog } from '../backup-contents.js';
-import { type ExpectedError, isExpected, isUnreached } from '../errors.js';
+import { isExpected, isUnreached } from '../errors.js';
 import { BrokenOff } from './backup-log.js';
 import type { ClusterState } from './cluster-state.js';
 import { CompactionLease } from './compaction-lease.js';
 import { LogAtCut } from './log-at-cut.js';
 import { type LogToUpdate, type LogUpdateComponents, type UpdatedLog, updateLog } from './log-update.js';
 import { askEnd, type LogEnd, type OpenTransactions } from './open-transactions.js';
+import type { Outcome } from './outcome.js';
 import type { ReadBatch } from './read-batch.js';
-
-/** What a run has done for a log. With both `updated` and `error`, newer records may be missing. */
-export interface Outcome {
-  readonly log: LogDescription;
-  updated?: UpdatedLog | undefined;
-  error?: ExpectedError;
-  /** Whether `updated` is the log at the instant of the cut. */
-  isAtCut?: boolean;
-  /** Whether the log has lost records of the cut before they were copied. */
-  isOvertaken?: boolean;
-}
 
 interface Settings extends Pick<LogToUpdate, 'owned' | 'mayHaveGap' | 'isRestored' | 'isSameCluster' | 'signal'> {
   readonly clusterId: string;

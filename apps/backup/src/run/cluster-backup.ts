@@ -6,7 +6,6 @@ import { type BackedUpGroup, type BackedUpLog, type BackupContents, listName } f
 import type { OpenBackup } from '../backup-place.js';
 import { BackupError, type ExpectedError } from '../errors.js';
 import { listed as listedWarnings } from '../words.js';
-import type { Outcome } from './backup-run.js';
 import { logsOf } from './cluster-state.js';
 import { copyCut } from './cut-copy.js';
 import { withoutDeletedLogs } from './deleted-logs.js';
@@ -21,10 +20,11 @@ import { lateLetterLogs } from './late-letters.js';
 import { recordsOf } from './log-at-cut.js';
 import { entryIds, requireOwnBackup, withSourceIds } from './log-identity.js';
 import { settingsOf, type UpdatedLog } from './log-update.js';
-import { type KeptPoint, type PointOptions, publishPoint } from './new-point.js';
-import type { OpenTransactions } from './open-transactions.js';
+import { type KeptPoint, publishPoint } from './new-point.js';
+import type { Outcome } from './outcome.js';
 import { gapsOf, type Removals, removalWarnings, vanishedOf } from './removals.js';
 import { lossesOf } from './rollback.js';
+import type { RunOptions } from './run-options.js';
 
 /** A log or a consumer group that could not be read. */
 export interface Failure {
@@ -58,14 +58,6 @@ export interface ClusterUpdate extends Pick<BackupContents, 'only'>, Removals {
   readonly partialForks: readonly string[];
   /** Directories that may have values which their compacted log has erased since. */
   readonly earlierCopies: readonly { readonly log: string; readonly path: string }[];
-}
-
-export interface RunOptions extends PointOptions {
-  /** Copies only this log, and no groups. Later runs keep to that. */
-  readonly only?: string | undefined;
-  readonly signal: AbortSignal;
-  readonly transactions: OpenTransactions;
-  readonly onProgress: (log: string, recordsLeft: number) => void;
 }
 
 /**

@@ -3,11 +3,12 @@ import type { Commitlog } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
 import { type BackedUpLog, type BackupContents, directoriesOf } from '../backup-contents.js';
 import { directoriesIn, type OpenBackup } from '../backup-place.js';
-import { BackupRun, type Outcome } from './backup-run.js';
-import type { RunOptions } from './cluster-backup.js';
+import { BackupRun } from './backup-run.js';
 import { type ClusterState, stateOf } from './cluster-state.js';
 import { checkCluster, earlierEntries } from './log-identity.js';
 import type { UpdatedLog } from './log-update.js';
+import type { Outcome } from './outcome.js';
+import type { RunOptions } from './run-options.js';
 
 export interface CopiedCut {
   readonly state: ClusterState;

@@ -4,7 +4,7 @@ import { replayGroupOf } from '@commitlog/record';
 import { mapAtOnce } from '@commitlog/runtime';
 import type { BackedUpGroup, BackedUpLog } from '../backup-contents.js';
 import { groupsAtOnce } from '../groups-at-once.js';
-import type { Outcome } from './backup-run.js';
+import type { Outcome } from './outcome.js';
 
 /* The consumer groups of a restore point, whose cursors must fit the records that it has. */
 

@@ -1,9 +1,9 @@
 import type { Commitlog, LogDescription } from '@commitlog/client';
 import { mapAtOnce } from '@commitlog/runtime';
 import { isExpected } from '../errors.js';
-import type { Outcome } from './backup-run.js';
 import { logsOf } from './cluster-state.js';
 import { askEnd } from './open-transactions.js';
+import type { Outcome } from './outcome.js';
 
 /** Number of logs that are asked at a time. */
 const askedMax = 256;

@@ -5,11 +5,11 @@ import { type BackupChange, type BackupPlace, type OpenBackup, onlyCopy } from '
 import { BackupError, isExpected, isUnreached } from '../errors.js';
 import { damageOf } from '../points.js';
 import { BackupLog, type Update, type UpdateOptions } from './backup-log.js';
-import type { RunOptions } from './cluster-backup.js';
 import { requireOwnBackup } from './log-identity.js';
 import { settingsOf } from './log-update.js';
 import { publishPoint } from './new-point.js';
 import { askEnd } from './open-transactions.js';
+import type { RunOptions } from './run-options.js';
 import { withoutStaleProgress } from './stale-progress.js';
 
 export interface OneLogUpdate extends Update {

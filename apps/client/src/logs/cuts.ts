@@ -2,8 +2,8 @@ import { ApiError, type groupsV1, type logsV1 } from '@commitlog/api/client';
 import { askAnyServer } from '../connection/any-server.js';
 import type { ClientScope } from '../connection/scopes.js';
 import { lacksMethod } from '../failures.js';
-import { detailsOf } from '../group/groups-client.js';
-import type { ClusterCut, CutEnd } from '../public/cut.js';
+import type { ClusterCut, CutEnd } from '../public/logs.js';
+import { detailsOf } from './group-messages.js';
 import { described, describedPartitioned } from './log-messages.js';
 
 /** The time for a server's own attempts, and for the description of all logs and groups. */

@@ -4,6 +4,7 @@ import { type RecordInput, replayGroupOf } from '@commitlog/record';
 import { hasInvalidKey, isDeletion } from '../../append/batch-records.js';
 import { expectedRefusalOf } from '../../append/record-refusal.js';
 import { CommitlogError } from '../../errors.js';
+import { sharesOf } from '../../logs/group-messages.js';
 import { localCopyOf } from '../../public/record.js';
 import type { OutputLogs } from '../world.js';
 import { GroupOutput } from './group-output.js';
@@ -11,7 +12,7 @@ import { callOutput, type OutputComponents, type OutputWorker } from './output-c
 import type { OutputFinder, WantedCount } from './output-finder.js';
 import { checksumOf, type HandledRange, type InputRange, StepHistory } from './step-history.js';
 import type { StepOutcome } from './steps.js';
-import { keylessPartitionOf, type Result, type Route, sharesOf } from './written-results.js';
+import { keylessPartitionOf, type Result, type Route } from './written-results.js';
 
 export interface StepWriterInit {
   readonly group: string;

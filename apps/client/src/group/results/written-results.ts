@@ -1,4 +1,4 @@
-import { countsOf, type groupsV1, type Partitioning, partitionOf } from '@commitlog/api/client';
+import { countsOf, type Partitioning, partitionOf } from '@commitlog/api/client';
 import type { RecordInput, ResultEnd } from '@commitlog/record';
 
 /** A record that a handler has returned for the input record at `offset`. */
@@ -18,13 +18,6 @@ export interface Share {
   /** Absent if the writer knew of no growth, and in results stored by an SDK before 0.5.0. */
   readonly count?: number | undefined;
   readonly nextOffset: number;
-}
-
-/** The shares that a restore has found. */
-export function sharesOf(restored: groupsV1.RestoredResults | undefined): readonly Share[] {
-  const shares =
-    restored?.grown?.shares ?? restored?.nextOffsets.map((nextOffset, partition) => ({ partition, nextOffset }));
-  return shares?.map((share) => ({ ...share, nextOffset: Number(share.nextOffset) })) ?? [];
 }
 
 /**
