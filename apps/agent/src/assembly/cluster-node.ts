@@ -414,7 +414,10 @@ export class ClusterNode implements ClientServices {
         onLeader: () => wakeup.ring(),
         isClockTrusted: () => clocks.isTrusted,
         nodeCompaction: {
-          onRun: metrics.observeCompaction,
+          onRun: (outcome, compacted) => {
+            metrics.observeCompaction(outcome);
+            this.#cuts.noteRun(compacted);
+          },
           isPostponed: (compacted) => this.#cuts.needs(compacted),
           findHiding: (partition, tombstones, signal) => this.broker.findHiding(partition, tombstones, signal),
         },

@@ -26,8 +26,6 @@ const keptMs = 60_000;
 const cutsMax = 8;
 /** A compaction erases values, so no reader may delay it for longer, also not with many cuts. */
 const postponedMsMax = 3_600_000;
-/** Then the log has this time to begin a run, before backups can postpone it again. */
-const freeMs = 120_000;
 
 /** This node's part in the cuts that any node takes. */
 export class NodeCuts {
@@ -44,11 +42,15 @@ export class NodeCuts {
   needs({ id, name }: Pick<CatalogLog, 'id' | 'name'>): boolean {
     this.#forgetOld();
     if (this.#cuts.values().some(({ concerns, uncopied }) => concerns(name) && (uncopied?.has(id) ?? true))) {
-      const neededMs = this.#nowMs - this.#neededSinceMs.getOrInsert(id, this.#nowMs);
-      return neededMs % (postponedMsMax + freeMs) < postponedMsMax;
+      return this.#nowMs - this.#neededSinceMs.getOrInsert(id, this.#nowMs) < postponedMsMax;
     }
     this.#neededSinceMs.delete(id);
     return false;
+  }
+
+  /** After a run of compaction, backups may postpone the next one. */
+  noteRun({ id }: Pick<CatalogLog, 'id'>): void {
+    this.#neededSinceMs.delete(id);
   }
 
   begin({ cutId, subject, hasAll, logs }: inspectionV1.BeginCutRequest): void {

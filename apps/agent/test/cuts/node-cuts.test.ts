@@ -142,7 +142,9 @@ it('postpones a compaction for at most an hour, however many cuts follow each ot
     advance(30_000);
     return isNeeded;
   });
-  expect([answers.indexOf(false), answers.lastIndexOf(false)]).toEqual([120, 123]);
+  expect([answers.lastIndexOf(true), answers.indexOf(false)]).toEqual([119, 120]);
+  cuts.noteRun({ id: 'orders' });
+  expect(cuts.needs({ id: 'orders', name: 'orders' })).toBe(true);
 });
 
 it("keeps a cut while another subject's cuts displace each other", () => {

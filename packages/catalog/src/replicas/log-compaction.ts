@@ -9,7 +9,7 @@ import { compactionOf, hasCompaction } from './replica-settings.js';
 
 /** What the compacted logs of a node share. */
 interface NodeCompaction {
-  readonly onRun: (outcome: 'done' | 'failed') => void;
+  readonly onRun: (outcome: 'done' | 'failed', log: CatalogLog) => void;
   /** Whether a backup needs a log as it is. */
   readonly isPostponed?: (log: CatalogLog) => boolean;
   /** Returns the offsets of a partition's tombstones that hide a value in another partition. */
@@ -60,7 +60,7 @@ export function logCompaction(
           });
       },
       onRun: (outcome, error) => {
-        onRun(outcome);
+        onRun(outcome, described());
         if (outcome === 'failed') logger.warn({ error, log: described().name }, 'a run of compaction has failed');
       },
     },
