@@ -21,7 +21,8 @@ if (args[0] === 'agent' && wrongArgument(args) === undefined) {
 const movesRecords = /^(backup|restore|log restore|log verify) /.test(`${args.slice(0, 2).join(' ')} `);
 if (movesRecords && wrongArgument(args) === undefined) {
   restartWithEngineOptions();
-  await loadNativeCrc32();
+  // Only a node requires that optional package. Without it, checksums are the same, but slower.
+  await loadNativeCrc32().catch(() => {});
 }
 // `dev` reports a port in use itself, and grpc-js would add a line. It reads this when it loads.
 if (args[0] === 'dev') process.env.GRPC_VERBOSITY ??= 'NONE';
