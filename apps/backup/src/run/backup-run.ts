@@ -177,8 +177,8 @@ export class BackupRun {
     const wasBound = (old ?? this.#settings.entries.get(log.id))?.boundTo !== undefined;
     const toUpdate: LogToUpdate = {
       ...{ ...this.#settings, log, old, onBatch },
-      // `default` would otherwise continue the copy from a still earlier cluster.
-      ...(wasBound && old === undefined && { owned: this.#settings.stored.union(this.#settings.owned) }),
+      // `default` keeps its id in a restore, so it could continue the copy of an earlier cluster.
+      ...(wasBound && log.name === 'default' && { owned: this.#settings.stored.union(this.#settings.owned) }),
       untilOffset: atCut?.end.endOffset,
       consistency: outcome.error === undefined ? 'linearizable' : 'committed',
       endsAtStableEnd: true,
