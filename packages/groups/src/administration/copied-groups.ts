@@ -5,15 +5,9 @@ import { visitInTurns } from '@commitlog/runtime';
 import type { GroupAccess } from '../logs/group-access.js';
 import { LogIndex, type LogIndexComponents } from '../logs/log-index.js';
 import { mayConsume } from '../logs/selections.js';
+import { GroupScan } from '../restore/group-scan.js';
 import { commitsIn, type StoredCommits } from '../restore/stored-commits.js';
-import {
-  CursorScan,
-  decodeGroup,
-  firstCursor,
-  groupKeys,
-  parseGroupKey,
-  type StoredCursor,
-} from '../state/group-records.js';
+import { groupKeys } from '../state/group-records.js';
 import { transactionKeys } from '../transactions/transaction-records.js';
 import {
   describedCursor,
@@ -28,19 +22,17 @@ export interface CopiedGroupsComponents extends Pick<LogIndexComponents, 'store'
   readonly access: GroupAccess;
 }
 
-type CopiedGroup = GroupInStore & { readonly cursors: Map<string, StoredCursor> };
-
 /** Number of cursors in one description. */
 const pageCursors = 500;
 
 /** The consumer groups and transactions in a copy of the store, as a new coordinator finds them. */
 export class CopiedGroups {
   readonly isCommitted: StoredCommits['isCommitted'];
-  readonly #groups: ReadonlyMap<string, CopiedGroup>;
+  readonly #groups: ReadonlyMap<string, GroupInStore>;
   readonly #rules: { readonly index: LogIndex; readonly access: GroupAccess };
 
   private constructor(
-    groups: ReadonlyMap<string, CopiedGroup>,
+    groups: ReadonlyMap<string, GroupInStore>,
     commits: StoredCommits,
     index: LogIndex,
     access: GroupAccess,
@@ -51,24 +43,13 @@ export class CopiedGroups {
   }
 
   static async read(copy: StoreCopy, components: CopiedGroupsComponents): Promise<CopiedGroups> {
-    const groups = new Map<string, CopiedGroup>();
-    const scan = new CursorScan();
-    // The key of a group comes before those of its cursors.
-    await visitInTurns(copy.from(groupKeys.prefix), components.clock, (entry) => {
-      const { kind, group: name } = parseGroupKey(entry.key);
-      const { createRevision } = entry;
-      if (kind === 'group') groups.set(name, { name, record: decodeGroup(entry), createRevision, cursors: new Map() });
-      const found = scan.next(entry);
-      if (found !== undefined) groups.get(name)?.cursors.set(found.log, found.stored);
-    });
+    const scan = new GroupScan();
+    await visitInTurns(copy.from(groupKeys.prefix), components.clock, (entry) => scan.add(entry));
     const commits = commitsIn([...copy.from(transactionKeys.prefix)]);
-    for (const { name, commits: moves } of commits.pending) {
-      const group = groups.get(name);
-      for (const move of moves) if (group !== undefined) moveCursor(group, move);
-    }
+    scan.apply(commits.pending);
     const index = new LogIndex({ ...components, onChange: () => {}, onPurged: () => {} });
     await index.read(copy);
-    return new CopiedGroups(groups, commits, index, components.access);
+    return new CopiedGroups(scan.groups, commits, index, components.access);
   }
 
   /** Whether a caller may read a log, also if it has the dead letters of a denied one. */
@@ -102,21 +83,4 @@ export class CopiedGroups {
   #isVisible(group: string, principal: Principal): boolean {
     return this.#rules.access.has(principal, groupActions.describe, group, 'group');
   }
-}
-
-/** Applies a cursor that a committed transaction has not moved yet. */
-function moveCursor(
-  { record, cursors }: CopiedGroup,
-  { log, offset, metadata }: StoredCommits['pending'][number]['commits'][number],
-): void {
-  // Kafka's clients commit -1 to remove a cursor.
-  if (offset < 0) return void cursors.delete(log);
-  const stored = cursors.get(log) ?? firstCursor(record);
-  cursors.set(log, {
-    ...stored,
-    cursor: offset,
-    metadata: metadata || undefined,
-    progress: undefined,
-    shares: undefined,
-  });
 }

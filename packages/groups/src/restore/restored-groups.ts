@@ -1,14 +1,7 @@
 import type { KeyValue } from '@commitlog/kv';
-import {
-  CursorScan,
-  decodeGroup,
-  encodeCursor,
-  encodeGroup,
-  groupKeys,
-  isRepeating,
-  parseGroupKey,
-} from '../state/group-records.js';
+import { encodeCursor, encodeGroup, groupKeys, isRepeating, type StoredCursor } from '../state/group-records.js';
 import type { GroupOffsets } from '../transactions/transaction-records.js';
+import { GroupScan, type ScannedGroup } from './group-scan.js';
 import { restoredEpochContent } from './log-epochs.js';
 import { type GroupToRestore, type Input, RestoredCursors } from './restored-cursors.js';
 import { RestoredLetters } from './restored-letters.js';
@@ -59,56 +52,32 @@ export function groupsIn(
   entries: readonly KeyValue[],
   pending: readonly GroupOffsets[] = [],
 ): readonly GroupToRestore[] {
-  type ByLog = Record<'cursors' | 'resetEpochs' | 'replayEnds', Map<string, number>> & {
-    outputs: Map<string, string>;
-    metadata: Map<string, string>;
-    takesReplays: Map<string, boolean>;
-    repeats: Map<string, boolean>;
-    restoredResults: Map<string, Readonly<Record<number, number>>>;
+  const scan = new GroupScan();
+  for (const entry of entries) if (entry.key.startsWith(groupKeys.prefix)) scan.add(entry);
+  scan.apply(pending);
+  return Array.from(scan.groups.values(), groupToRestore);
+}
+
+function groupToRestore({ name, record, cursors }: ScannedGroup): GroupToRestore {
+  const byLog = <T>(field: (stored: StoredCursor) => T | undefined): Map<string, T> =>
+    new Map(
+      cursors.entries().flatMap(([log, stored]) => {
+        const value = field(stored);
+        return value === undefined ? [] : [[log, value] as const];
+      }),
+    );
+  return {
+    name,
+    createdMs: record.createdMs,
+    subscriptions: record.subscriptions,
+    expires: record.kafkaUsedMs !== undefined,
+    cursors: byLog(({ cursor }) => cursor),
+    metadata: byLog(({ metadata }) => metadata || undefined),
+    resetEpochs: byLog(({ resetEpoch }) => resetEpoch),
+    outputs: byLog(({ outputLog }) => outputLog),
+    takesReplays: byLog(({ takesReplays }) => takesReplays || undefined),
+    replayEnds: new Map(cursors.values().flatMap(({ replayEnds = {} }) => Object.entries(replayEnds))),
+    repeats: byLog((stored) => isRepeating(stored) || undefined),
+    restoredResults: byLog(({ restoredResults }) => restoredResults),
   };
-  const groups = new Map<string, GroupToRestore & ByLog>();
-  // The key of a group comes before those of its cursors.
-  const scan = new CursorScan();
-  for (const entry of entries.filter(({ key }) => key.startsWith(groupKeys.prefix))) {
-    const { kind, group: name } = parseGroupKey(entry.key);
-    if (kind === 'group') {
-      const { createdMs, subscriptions, kafkaUsedMs } = decodeGroup(entry);
-      groups.set(name, {
-        name,
-        createdMs,
-        subscriptions,
-        expires: kafkaUsedMs !== undefined,
-        metadata: new Map(),
-        cursors: new Map(),
-        resetEpochs: new Map(),
-        outputs: new Map(),
-        takesReplays: new Map(),
-        replayEnds: new Map(),
-        repeats: new Map(),
-        restoredResults: new Map(),
-      });
-    }
-    const found = scan.next(entry);
-    if (found === undefined) continue;
-    groups.get(name)?.cursors.set(found.log, found.stored.cursor);
-    groups.get(name)?.resetEpochs.set(found.log, found.stored.resetEpoch);
-    if (isRepeating(found.stored)) groups.get(name)?.repeats.set(found.log, true);
-    if (found.stored.metadata) groups.get(name)?.metadata.set(found.log, found.stored.metadata);
-    if (found.stored.takesReplays) groups.get(name)?.takesReplays.set(found.log, true);
-    for (const [log, end] of Object.entries(found.stored.replayEnds ?? {})) groups.get(name)?.replayEnds.set(log, end);
-    if (found.stored.restoredResults) groups.get(name)?.restoredResults.set(found.log, found.stored.restoredResults);
-    if (found.stored.outputLog !== undefined) groups.get(name)?.outputs.set(found.log, found.stored.outputLog);
-  }
-  for (const { name, commits } of pending) {
-    const group = groups.get(name);
-    for (const { log, offset, metadata } of commits) {
-      group?.cursors.delete(log);
-      group?.metadata.delete(log);
-      // Kafka's clients commit -1 to remove a cursor.
-      if (offset < 0) continue;
-      group?.cursors.set(log, offset);
-      if (metadata !== '') group?.metadata.set(log, metadata);
-    }
-  }
-  return [...groups.values()];
 }
