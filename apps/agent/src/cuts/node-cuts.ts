@@ -26,6 +26,7 @@ const keptMs = 60_000;
 const cutsMax = 8;
 /** A compaction erases values, so no reader may delay it for longer, also not with many cuts. */
 const postponedMsMax = 3_600_000;
+const dayMs = 24 * 3_600_000;
 
 /** This node's part in the cuts that any node takes. */
 export class NodeCuts {
@@ -57,6 +58,8 @@ export class NodeCuts {
     const names = new Set(logs);
     this.#forget(cutId);
     this.#forgetOld();
+    // Nothing else removes the entry of a log that was deleted while its compaction waited.
+    for (const [id, sinceMs] of this.#neededSinceMs) if (this.#nowMs - sinceMs > dayMs) this.#neededSinceMs.delete(id);
     const own = [...this.#cuts].filter(([, cut]) => cut.subject === subject);
     if (own.length >= cutsMax) this.#forget(own[0]![0]);
     this.#cuts.set(cutId, { subject, concerns: (log) => hasAll || names.has(log), untilMs: this.#nowMs + keptMs });
