@@ -20,6 +20,8 @@ export interface LogCopy extends Pick<ReplicaCopy, 'openOffsets' | 'undecidedOff
   readonly isClosed: boolean;
   /** Set for a backup among the copies of nodes. It has only decided transactions. */
   readonly isBackup?: true;
+  /** Set if a restore point blanks some records: the copy with them. They have committed since. */
+  readonly committed?: LogCopy;
   /** The readable data batches. Damage leaves gaps. Each iteration reads them again. */
   readonly batches: AsyncIterable<Buffer>;
   /** Of a compacted log. It replaces the `batches` before its end. */

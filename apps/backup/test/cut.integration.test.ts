@@ -188,6 +188,21 @@ it('leaves out a log that is deleted after the last cut, and says so', async () 
   expect(onWarning.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/deleted before.*brief-4/s)]);
 });
 
+it('keeps no copy of a log that is deleted between two cuts of its first run', async () => {
+  const place = await newPlace();
+  const { id } = await client.logs.create('passing');
+  await client.logs.create('overtaken');
+  for (const log of ['passing', 'overtaken', 'overtaken']) await append(log, 'x');
+  const cuts = afterCuts(async (count) => count === 1 && (await client.logs.trim('overtaken', { before: 1 })));
+  const cutAgain = cuts.getMockImplementation()!;
+  cuts.mockImplementation(async function (this: Commitlog['logs'], options) {
+    if (cuts.mock.calls.length === 2) await client.logs.delete('passing');
+    return await cutAgain.call(this, options);
+  });
+  expect(await backUp(place, client)).toMatchObject({ isCut: true });
+  expect(await place.copies()).not.toContain(`logs/${id}`);
+});
+
 it('without a cut, lets no restore move a cursor past a dead letter that it lacks', async () => {
   const place = await newPlace();
   const { id } = await client.logs.create('jobs');

@@ -95,7 +95,8 @@ function combined(inNodes: FoundRecords, inBackup: FoundRecords = { copies: [] }
   // backup without records is only an upper bound.
   const laterTerms = replica === undefined || copy.firstOffset === copy.nextOffset ? 0 : copy.term - replica.term;
   const isNewer = replica === undefined || (laterTerms || copy.nextOffset - replica.nextOffset) > 0;
-  if (!isNewer) return { ...found, copies: [...inNodes.copies, { ...copy, isBackup: true }] };
+  // The nodes have gone on since the cut, so its undecided transactions count as they have ended.
+  if (!isNewer) return { ...found, copies: [...inNodes.copies, { ...(copy.committed ?? copy), isBackup: true }] };
   const isEndLost = inNodes.isEndLost === true || inBackup.isEndLost === true;
   return { ...found, copies: [copy, ...inNodes.copies], isEndLost, warnings: inBackup.warnings ?? [] };
 }

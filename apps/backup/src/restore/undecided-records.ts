@@ -18,7 +18,7 @@ export function withoutUndecided(copy: LogCopy, undecided: readonly BatchRange[]
     for await (const part of copy.history!.parts) yield { ...part, batches: part.batches.map(atCut) };
   };
   const history = copy.history && { ...copy.history, parts: { [Symbol.asyncIterator]: parts } };
-  return { ...copy, batches: { [Symbol.asyncIterator]: batches }, history };
+  return { ...copy, batches: { [Symbol.asyncIterator]: batches }, history, committed: copy };
 }
 
 function includes(ranges: readonly BatchRange[], offset: number): boolean {

@@ -124,6 +124,12 @@ export class BackupLog {
     return this.#writer.tail.nextOffset;
   }
 
+  /** Marks a new copy as begun by a cluster. @returns false if another cluster has begun it */
+  async claim(clusterId: string): Promise<boolean> {
+    if (this.isEmpty && this.#writer.sourceId === undefined) await this.#writer.saveSourceId(clusterId);
+    return (this.#writer.sourceId ?? clusterId) === clusterId;
+  }
+
   /**
    * Adds every record of a log that is not here yet, and verifies what was written. Damaged
    * records are copied again.

@@ -8,13 +8,14 @@ import { BrokenOff } from './backup-log.js';
 import type { ClusterState } from './cluster-state.js';
 import { CompactionLease } from './compaction-lease.js';
 import { LogAtCut } from './log-at-cut.js';
+import { identityOf } from './log-identity.js';
 import { type LogToUpdate, type LogUpdateComponents, type UpdatedLog, updateLog } from './log-update.js';
 import { askEnd, type LogEnd, type OpenTransactions } from './open-transactions.js';
 import type { Outcome } from './outcome.js';
 import type { ReadBatch } from './read-batch.js';
 
-interface Settings extends Pick<LogToUpdate, 'owned' | 'mayHaveGap' | 'isRestored' | 'isSameCluster' | 'signal'> {
-  readonly clusterId: string;
+interface Settings
+  extends Pick<LogToUpdate, 'clusterId' | 'owned' | 'mayHaveGap' | 'isRestored' | 'isSameCluster' | 'signal'> {
   readonly state: ClusterState;
   /** The entries of the last run, by the id that their log has in the cluster. */
   readonly entries: ReadonlyMap<string, BackedUpLog>;
@@ -174,11 +175,10 @@ export class BackupRun {
       this.#with.onProgress(log.name, recordsLeft);
     };
     const old = this.#entryOf(log);
-    const wasBound = (old ?? this.#settings.entries.get(log.id))?.boundTo !== undefined;
+    const listed = this.#settings.entries.get(log.id);
+    const wasBound = (old ?? listed)?.boundTo !== undefined;
     const toUpdate: LogToUpdate = {
-      ...{ ...this.#settings, log, old, onBatch },
-      // `default` keeps its id in a restore, so it could continue the copy of an earlier cluster.
-      ...(wasBound && log.name === 'default' && { owned: this.#settings.stored.union(this.#settings.owned) }),
+      ...{ ...this.#settings, log, old, listed, onBatch },
       untilOffset: atCut?.end.endOffset,
       consistency: outcome.error === undefined ? 'linearizable' : 'committed',
       endsAtStableEnd: true,
@@ -199,9 +199,8 @@ export class BackupRun {
     return last?.boundTo === undefined || last.boundTo === this.#identityOf(log) ? last : undefined;
   }
 
-  /** `default` has the same id in every cluster. */
   #identityOf({ id }: LogDescription): string {
-    return `${this.#settings.clusterId} ${id}`;
+    return identityOf(this.#settings.clusterId, id);
   }
 
   #withEarlier(now: UpdatedLog): UpdatedLog {

@@ -1,8 +1,8 @@
 import { ApiError } from '@commitlog/api';
 import type { Commitlog } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
-import { type BackedUpLog, type BackupContents, directoriesOf } from '../backup-contents.js';
-import { directoriesIn, type OpenBackup } from '../backup-place.js';
+import { type BackedUpLog, type BackupContents, directoriesOf, partsOfName } from '../backup-contents.js';
+import { type BackupPlace, copyNamed, directoriesIn, type OpenBackup } from '../backup-place.js';
 import { BackupRun } from './backup-run.js';
 import { type ClusterState, stateOf } from './cluster-state.js';
 import { checkCluster, earlierEntries } from './log-identity.js';
@@ -17,6 +17,8 @@ export interface CopiedCut {
   /** The entries of the last run, by the id that their log has in the cluster. */
   readonly entries: ReadonlyMap<string, BackedUpLog>;
   readonly outcomes: ReadonlyMap<string, Outcome>;
+  /** The copies that the run has begun for logs which were deleted before its end. */
+  readonly orphans: readonly string[];
 }
 
 interface Components extends OpenBackup {
@@ -46,6 +48,8 @@ export async function copyCut(
   const owned = new Set(before.logs.flatMap(directoriesOf));
   const earlier = new Map<string, UpdatedLog>();
   const overtaking = new Set<string>();
+  /** The logs of all cuts that had no copy before this run. */
+  const newIds = new Set<string>();
   for (let cuts = 1; ; cuts += 1) {
     const state = await untilAborted(stateOf(client, before.only, signal), signal);
     const timeMs = place.clock.wallMs() - clockErrorMs;
@@ -54,9 +58,12 @@ export async function copyCut(
       throw new ApiError('LOG_NOT_FOUND', message);
     }
     const entries = earlierEntries(state.logs, before.logs);
-    const mayHaveGap = checkCluster(place.name, before, { clusterId, entries }) === 'accepted';
+    const mayHaveGap =
+      (await untilAborted(checkCluster(before, { clusterId, entries }, components), signal)) === 'accepted';
     const isRestored = mayHaveGap && before.clusterId !== undefined && !isSameCluster;
     const stored = new Set(await directoriesIn(place));
+    const copiedIds = new Set(Array.from(stored, (directory) => partsOfName(directory).id));
+    for (const { id } of state.logs) if (!copiedIds.has(id)) newIds.add(id);
     const run = new BackupRun(
       {
         clusterId,
@@ -77,11 +84,22 @@ export async function copyCut(
     await run.copy();
     const { outcomes } = run;
     if (cuts === cutsMax || !outcomes.values().some(({ isOvertaken }) => isOvertaken)) {
-      return { state, timeMs, entries, outcomes };
+      return { state, timeMs, entries, outcomes, orphans: await orphansOf(newIds, outcomes, place) };
     }
     for (const [id, { updated, isOvertaken }] of outcomes) {
       if (updated !== undefined) earlier.set(id, updated);
       if (isOvertaken) overtaking.add(id);
     }
   }
+}
+
+async function orphansOf(
+  newIds: ReadonlySet<string>,
+  outcomes: ReadonlyMap<string, Outcome>,
+  place: BackupPlace,
+): Promise<readonly string[]> {
+  const isDeleted = (id: string): boolean => !outcomes.has(id) || outcomes.get(id)!.error?.code === 'LOG_NOT_FOUND';
+  const deleted = new Set(newIds.values().filter(isDeleted));
+  if (deleted.size === 0) return [];
+  return (await directoriesIn(place)).filter((directory) => deleted.has(partsOfName(directory).id)).map(copyNamed);
 }

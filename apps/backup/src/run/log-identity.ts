@@ -1,7 +1,12 @@
 import { isRehearsalId } from '@commitlog/api';
-import type { LogDescription, LogHandle } from '@commitlog/client';
+import type { Commitlog, LogDescription, LogHandle } from '@commitlog/client';
+import { appendTimeOf, nextOffsetOf, termOf } from '@commitlog/record';
+import { hasErrorCode } from '@commitlog/runtime';
 import { type BackedUpLog, type BackupContents, seriesOf } from '../backup-contents.js';
+import { type BackupPlace, copyNamed } from '../backup-place.js';
+import { isDamage } from '../log-copy.js';
 import { BrokenOff } from './backup-log.js';
+import { asStored, type ReadBatch } from './read-batch.js';
 
 /**
  * Learns about a log from a read. Listing or describing it would need a majority of the catalog.
@@ -16,6 +21,11 @@ export async function identify(
   for await (const _ of reading.batches()) break;
   const { logId, compaction, isPartitioned = false } = reading;
   return { logId, isCompacted: compaction !== undefined, isPartitioned };
+}
+
+/** As in `boundTo`. It names the cluster, because `default` has the same id in every one. */
+export function identityOf(clusterId: string, logId: string): string {
+  return `${clusterId} ${logId}`;
 }
 
 /**
@@ -57,22 +67,52 @@ export function requireOwnBackup(dir: string, ownerId: string | undefined, clust
  * Refuses a cluster with another id, unless it was restored: then it has a log of the last run.
  * Otherwise, all logs of the backup would count as deleted.
  *
- * @returns `unknown` if the backup has only `default`. Every cluster has that log, so only its
- *   records can tell
+ * @returns `unknown` if the backup has only `default`, which every cluster has, and no record of it
+ *   could be recognized
  * @throws BrokenOff
  */
-export function checkCluster(
-  dir: string,
+export async function checkCluster(
   before: BackupContents,
   { clusterId, entries }: { readonly clusterId: string; readonly entries: ReadonlyMap<string, BackedUpLog> },
-): 'accepted' | 'unknown' {
+  { place, client }: { readonly place: BackupPlace; readonly client: Commitlog },
+): Promise<'accepted' | 'unknown'> {
   if (before.clusterId === undefined || before.clusterId === clusterId) return 'accepted';
   const isNamed = ({ name }: BackedUpLog): boolean => name !== 'default';
   if ([...entries.values()].some(isNamed)) return 'accepted';
   const example = before.logs.find(isNamed);
-  if (example === undefined) return 'unknown';
-  const message = `${dir} is the backup of the cluster ${before.clusterId}, but this is ${clusterId}, without its logs such as "${example.name}": check the servers, or start another backup in an empty directory or prefix`;
-  throw new BrokenOff('other-records', message, dir);
+  if (example === undefined) {
+    const entry = entries.get('default');
+    if (entry !== undefined && (await hasCopiedRecord(entry, place, client))) return 'accepted';
+    // Otherwise the update of that copy compares its last record.
+    if (entry?.boundTo === undefined) return 'unknown';
+  }
+  const lacking = example === undefined ? 'the records of its log "default"' : `its logs such as "${example.name}"`;
+  const message = `${place.name} is the backup of the cluster ${before.clusterId}, but this is ${clusterId}, without ${lacking}: check the servers, or start another backup in an empty directory or prefix`;
+  throw new BrokenOff('other-records', message, place.name);
+}
+
+/** Compares the first record that a log and its copy both have. A restore of any point keeps it. */
+async function hasCopiedRecord(entry: BackedUpLog, place: BackupPlace, client: Commitlog): Promise<boolean> {
+  if (entry.directory === undefined) return false;
+  await using log = client.log(entry.name);
+  const firstBatch = async (from: 'start' | { offset: number }): Promise<ReadBatch | undefined> => {
+    for await (const batch of log.read({ from, limit: 1, consistency: 'linearizable', ...asStored }).batches())
+      return batch;
+    return undefined;
+  };
+  try {
+    let first = await firstBatch('start');
+    const copy = first && (await place.read(copyNamed(entry.directory), first.firstOffset));
+    if (first === undefined || copy === undefined) return false;
+    if (first.firstOffset < copy.start.nextOffset) first = await firstBatch({ offset: copy.start.nextOffset });
+    for await (const batch of copy.entries) {
+      if (first !== undefined && nextOffsetOf(batch) <= first.firstOffset) continue;
+      return termOf(batch) === first?.term && appendTimeOf(batch) === first.timeMs;
+    }
+  } catch (error) {
+    if (!isDamage(error) && !hasErrorCode(error, 'OFFSET_OUT_OF_RANGE')) throw error;
+  }
+  return false;
 }
 
 /**

@@ -17,8 +17,11 @@ export interface UpdatedLog extends Omit<Update, 'nextOffset' | 'isClosed' | 'ha
 export interface LogToUpdate
   extends Omit<UpdateOptions, 'logId' | 'sourceId' | 'findStart' | 'isLastArchived' | 'listedEnd'> {
   readonly log: LogDescription;
-  /** Its last entry. */
+  readonly clusterId: string;
+  /** Its last entry, if it may continue that copy. */
   readonly old: BackedUpLog | undefined;
+  /** Its entry in the last run, in any case. */
+  readonly listed: BackedUpLog | undefined;
   /** The directories of all entries of the last run. */
   readonly owned: ReadonlySet<string>;
   /** False if a gap could also mean that this is another cluster. */
@@ -73,7 +76,7 @@ async function copyRecords(
   toUpdate: LogToUpdate,
   components: LogUpdateComponents,
 ): Promise<Pick<BackedUpLog, 'unreadable' | 'series'> & UpdatedCopy> {
-  const { log, old, owned, repairs } = toUpdate;
+  const { log, old, listed, owned, repairs } = toUpdate;
   const isSameLog = old?.id === log.id;
   // A repair tries the lost objects again.
   const own = old === undefined ? [] : directoriesOf(old).slice(repairs ? 0 : -1);
@@ -90,12 +93,16 @@ async function copyRecords(
     const options = { ...toUpdate, logId: log.id, findStart, isLastArchived, listedEnd, listedHead, former };
     const backup = await open(directory, toUpdate, components);
     try {
+      if (backup instanceof BackupLog) await requireWritable(backup, isOwn, toUpdate);
       return { directory, update: await backup.update(source, options) };
     } finally {
       await backup.close();
     }
   };
-  for (const tried of directoriesFor(log.id, own, owned)) {
+  // The directories of `default` do not name its cluster, and earlier clusters may have lower ones.
+  const firstPart =
+    log.name === 'default' && listed?.directory !== undefined ? partsOfName(listed.directory).number : 1;
+  for (const tried of directoriesFor(log.id, own, owned, firstPart)) {
     const attempt = (): Promise<UpdatedCopy> =>
       updateIn(tried).catch((error: unknown) => {
         if (!(error instanceof Superseded && own.includes(tried))) throw error;
@@ -114,6 +121,7 @@ async function copyRecords(
       }
       return { directory, series: old && own.includes(tried) ? seriesOf(old) : directory, update, unreadable };
     } catch (error) {
+      if (error instanceof CopyOfAnother) continue;
       if (error instanceof BrokenOff) requireNewStart(error, tried, toUpdate, components);
       else if (error instanceof UnreadableRecords) {
         const directories = [...(unreadable?.directories ?? []), ...(error.isCopyEmpty ? [] : [tried])];
@@ -122,6 +130,21 @@ async function copyRecords(
     }
   }
   throw new Error(`unreachable: an empty directory fits every log, also ${log.name}`);
+}
+
+/** A directory must get no records of this log, whatever its last record is. */
+class CopyOfAnother extends Error {}
+
+/** @param isOwn whether the last entry of the log has this copy */
+async function requireWritable(
+  backup: BackupLog,
+  isOwn: boolean,
+  { log, old, clusterId, isSameCluster }: LogToUpdate,
+): Promise<void> {
+  const isSameLog = isSameCluster && old?.id === log.id;
+  // Its files were lost. Earlier points would take the records of a restored log for their own.
+  if (isOwn && !isSameLog && backup.isEmpty && backup.nextOffset < old!.nextOffset) throw new CopyOfAnother();
+  if (!isOwn && log.name === 'default' && !(await backup.claim(clusterId))) throw new CopyOfAnother();
 }
 
 function headOf({ id: logId, generation, firstOffset = 0 }: BackedUpLog): CopyHead | undefined {
@@ -199,7 +222,9 @@ function requireNewStart(
   { onWarning }: LogUpdateComponents,
 ): void {
   // Other logs get a new id when they are restored.
-  const isOwn = log.name === 'default' ? !isRestored : old?.id === log.id && directory === old.directory;
+  const isListed = directory === old?.directory;
+  const isOwn =
+    log.name === 'default' ? !isRestored && (isListed || old === undefined) : old?.id === log.id && isListed;
   if (!isOwn || (error.reason === 'gap' && mayHaveGap)) return;
   if (!isSameCluster) throw error;
   if (!repairs) {

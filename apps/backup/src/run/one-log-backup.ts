@@ -4,8 +4,8 @@ import { type BackedUpLog, type BackupContents, onlyDirectory } from '../backup-
 import { type BackupChange, type BackupPlace, type OpenBackup, onlyCopy } from '../backup-place.js';
 import { BackupError, isExpected, isUnreached } from '../errors.js';
 import { damageOf } from '../points.js';
-import { BackupLog, type Update, type UpdateOptions } from './backup-log.js';
-import { requireOwnBackup } from './log-identity.js';
+import { BackupLog, BrokenOff, type Update, type UpdateOptions } from './backup-log.js';
+import { identityOf, requireOwnBackup } from './log-identity.js';
 import { settingsOf } from './log-update.js';
 import { publishPoint } from './new-point.js';
 import { askEnd } from './open-transactions.js';
@@ -43,6 +43,9 @@ export async function updateOneLog(place: BackupPlace, client: Commitlog, option
     const before = await lastPoint(place, options);
     if (!isNew) requireOwnBackup(place.name, before?.clusterId, clusterId);
     else await change.begin();
+    const identity = identityOf(clusterId, logId ?? name);
+    const { boundTo } = before?.logs[0] ?? {};
+    if (boundTo !== undefined && boundTo !== identity) throw otherOutcomes(place.name);
     const updating: UpdateOptions = {
       ...{ logId, sourceId: name === 'default' ? clusterId : logId, repairs, signal },
       isLastArchived: description?.archive !== undefined && before?.logs[0]?.id === logId,
@@ -67,6 +70,7 @@ export async function updateOneLog(place: BackupPlace, client: Commitlog, option
       term: Math.max(log.cluster.term, 1),
       ...(hasBlanks && { hasBlanks }),
       ...(update.hasTransactions && { hasTransactions: true }),
+      ...((update.hasTransactions || boundTo !== undefined) && { boundTo: identity }),
     };
     const after = { clusterId, logs: [entry], groups: [], only: name };
     const { timeMs } = await publishPoint({ before, after }, { place, change }, options);
@@ -77,6 +81,11 @@ export async function updateOneLog(place: BackupPlace, client: Commitlog, option
   } finally {
     await log.close();
   }
+}
+
+function otherOutcomes(path: string): BrokenOff {
+  const message = `${path} is the backup of a log that had transactions, and this one is restored or new, so it may have aborted other records: start another backup in an empty directory or prefix`;
+  return new BrokenOff('other-records', message, path);
 }
 
 /** After a failure, the copy still takes the records that it can get, and then fails itself. */
