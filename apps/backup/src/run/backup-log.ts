@@ -110,6 +110,11 @@ export class BackupLog {
     return new BackupLog(place.pathOf(copy), await change.open(copy));
   }
 
+  /** Whether the copy did not exist before. */
+  get isNew(): boolean {
+    return this.#writer.isNew;
+  }
+
   get isEmpty(): boolean {
     return this.#writer.tail.index === this.#writer.start.index;
   }

@@ -132,7 +132,7 @@ async function copyRecords(
   throw new Error(`unreachable: an empty directory fits every log, also ${log.name}`);
 }
 
-/** A directory must get no records of this log, whatever its last record is. */
+/** A directory must get no records of this log, even if its last record matches. */
 class CopyOfAnother extends Error {}
 
 /** @param isOwn whether the last entry of the log has this copy */
@@ -143,7 +143,7 @@ async function requireWritable(
 ): Promise<void> {
   const isSameLog = isSameCluster && old?.id === log.id;
   // Its files were lost. Earlier points would take the records of a restored log for their own.
-  if (isOwn && !isSameLog && backup.isEmpty && backup.nextOffset < old!.nextOffset) throw new CopyOfAnother();
+  if (isOwn && !isSameLog && backup.isNew && old!.nextOffset > 0) throw new CopyOfAnother();
   if (!isOwn && log.name === 'default' && !(await backup.claim(clusterId))) throw new CopyOfAnother();
 }
 

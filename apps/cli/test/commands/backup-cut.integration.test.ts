@@ -38,7 +38,7 @@ async function started() {
   return site;
 }
 
-/** Appends "undecided" to `default`, in a transaction that commits after the next cut, and "last". */
+/** Appends to `default`: a record whose transaction commits after the next cut, and "last". */
 async function beginTransaction({ node }: Awaited<ReturnType<typeof started>>) {
   const { broker } = node.agent.node;
   const { signal } = new AbortController();

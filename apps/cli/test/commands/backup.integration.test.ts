@@ -93,8 +93,8 @@ describe('a backup', () => {
     const added = await typed(['backup', backup, '--json'], { environment: environmentOf(n1.address) });
     expect(lastLine(added.out)).toMatchObject({ added: 1 });
     await log.append('elsewhere');
-    const refused = await typed(['backup', backup], { environment });
-    expect(refused).toMatchObject({ status: 2, err: expect.stringContaining('has another record at offset') });
+    const former = await typed(['backup', backup], { environment });
+    expect(former).toMatchObject({ status: 0, err: expect.stringContaining('If this is the wrong cluster') });
   });
 
   it('keeps records compressed, so that retention by size keeps them after a restore', async () => {
