@@ -30,6 +30,7 @@ function stepsNamed(/** @type {string[]} */ names) {
   if (unknown !== undefined) throw new Error(`expected names of steps (${known.join(', ')}); found "${unknown}"`);
   const wanted = ['setup', ...names];
   if (steps.some(({ name, needsBuild }) => needsBuild && names.includes(name))) wanted.push('build');
+  if (names.includes('integration')) wanted.push('browser');
   return steps.filter(({ name }) => wanted.includes(name));
 }
 

@@ -112,27 +112,28 @@ function judge(step, exitCode, output) {
 }
 
 /**
- * The standard output of a step in the background is printed when the step ends, in one piece.
+ * The standard output of a step that accompanies another is printed when it ends, in one piece.
  *
  * @type {(step: Step) => Promise<{ exitCode: number | null, output: string }>}
  */
-function run({ name, what, command, judged, isBackground = false }) {
+function run({ name, what, command, judged, isBackground = false, isAlongside = false }) {
+  const isHeldBack = isBackground || isAlongside;
   // Tests run again, although turbo has cached their results. Other steps share one build.
   const env = judged === 'tests' ? { ...environment, TURBO_FORCE: 'true' } : environment;
   const title = `\n=== ${name}: ${what}\n$ ${command}\n`;
-  if (!isBackground) process.stdout.write(title);
+  if (!isHeldBack) process.stdout.write(title);
   return new Promise((resolve, reject) => {
     const line = isBackground ? `nice -n 19 ${command}` : command;
     const child = spawn(line, { cwd: root, env, shell: true, stdio: ['ignore', 'pipe', 'inherit'] });
     let output = '';
     child.stdout.on('data', (/** @type {Buffer} */ chunk) => {
-      if (!isBackground) process.stdout.write(chunk);
+      if (!isHeldBack) process.stdout.write(chunk);
       // The end matters most, so the output's start is dropped.
       output = (output + chunk).slice(-65_536);
     });
     child.on('error', reject);
     child.on('close', (exitCode) => {
-      if (isBackground) process.stdout.write(title + output);
+      if (isHeldBack) process.stdout.write(title + output);
       resolve({ exitCode, output });
     });
   });

@@ -1,8 +1,8 @@
 /** @import { Step } from './steps.mjs' */
 
 /**
- * Runs each step once. Steps in real time never run at the same time, so that they do not cause
- * each other's timeouts.
+ * Runs each step once. Steps in real time run one after the other, so that they do not cause each
+ * other's timeouts. Only one that `isAlongside` joins them.
  *
  * @template Result
  * @param {Step[]} steps the first one runs alone, because it installs the dependencies
@@ -21,10 +21,8 @@ export async function runSteps(steps, run) {
   async function runStages() {
     for (const stage of new Set(rest.flatMap((step) => step.stage ?? []))) {
       const members = rest.filter((step) => step.stage === stage);
-      await Promise.all([
-        runInTurn(members.filter(({ isBackground }) => !isBackground)),
-        runInTurn(members.filter(({ isBackground }) => isBackground)),
-      ]);
+      const lanes = Map.groupBy(members, ({ isBackground, isAlongside }) => `${isBackground} ${isAlongside}`);
+      await Promise.all(lanes.values().map(runInTurn));
     }
   }
 

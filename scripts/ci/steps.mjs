@@ -20,6 +20,9 @@ const suiteOf = (/** @type {string} */ name) => `${pnpm} --filter ${name} --fail
  * `isBackground` marks a step whose result does not depend on real time. Such steps run in the
  * background at the lowest priority, while the others wait for their servers.
  *
+ * `isAlongside` marks a step that runs at the same time as the others of its stage. One step in
+ * real time keeps only one core busy. But neither may judge times, apart from generous timeouts.
+ *
  * A step with a `stage` starts only when all steps of earlier stages have ended.
  *
  * `needsBuild` marks a step that uses the output of the step `build`.
@@ -32,6 +35,7 @@ const suiteOf = (/** @type {string} */ name) => `${pnpm} --filter ${name} --fail
  * @property {string} [of]
  * @property {string[]} [tested]
  * @property {boolean} [isBackground]
+ * @property {boolean} [isAlongside]
  * @property {number} [stage]
  * @property {boolean} [needsBuild]
  * @typedef {(report: any) => boolean} Verdict
@@ -145,14 +149,19 @@ const everyWayWorked = (report) => installChecks.every((name) => report[name]?.o
 const withIntegrationTests = testFiles('integration').map((path) => basename(path.split('/test/')[0] ?? ''));
 
 /** @type {Step[]} */
-const testsAndBuild = [
+const quickTests = [
   { name: 'setup', what: 'installs the dependencies', command: 'npm run -s setup', judged: 'exit' },
   { name: 'test', what: 'the quick tests of every package', command: 'npm test', judged: 'tests' },
+  { name: 'browser', what: 'installs Chromium', command: `${installChromium} true`, judged: 'exit', isAlongside: true },
+];
+
+/** @type {Step[]} */
+const otherTestsAndBuild = [
   {
     name: 'integration',
     what: 'the tests that need sockets, processes, a browser or time',
     // The npm script of this step would run the setup again.
-    command: `${installChromium} node scripts/test-runner/main.mjs --tier integration`,
+    command: 'node scripts/test-runner/main.mjs --tier integration',
     tested: withIntegrationTests,
     judged: 'tests',
   },
@@ -195,20 +204,6 @@ const afterBuild = [
     isBackground: true,
   },
   {
-    name: 'fuzz',
-    of: 'record',
-    what: 'mutated record batches',
-    command: `${suiteOf('@commitlog/record')} test:fuzz --json`,
-    judged: nothingFailed,
-  },
-  {
-    name: 'hostile',
-    of: 'auth',
-    what: 'bad certificates, handshakes, calls and messages, sent to a real server',
-    command: `${suiteOf('@commitlog/auth')} test:hostile --json`,
-    judged: everyCasePassed,
-  },
-  {
     name: 'faults',
     of: 'harness',
     what: 'three processes under load whose leader, network or disk fails, and all features at once',
@@ -222,6 +217,17 @@ const afterBuild = [
     command: 'node --conditions=@commitlog/source --import tsx harness/soak/main.ts --minutes 1 --rate 100',
     judged: 'exit',
   },
+];
+
+/** @type {Step[]} */
+const untimed = [
+  {
+    name: 'hostile',
+    of: 'auth',
+    what: 'bad certificates, handshakes, calls and messages, sent to a real server',
+    command: `${suiteOf('@commitlog/auth')} test:hostile --json`,
+    judged: everyCasePassed,
+  },
   {
     name: 'streams',
     of: 'harness',
@@ -234,6 +240,7 @@ const afterBuild = [
     what: 'a cluster of the newest release is upgraded, rolled back and upgraded again, under load',
     command: `node --conditions=@commitlog/source --import tsx harness/upgrade/main.ts ${newestRelease} --short --json`,
     judged: upgradePassed,
+    isAlongside: true,
     needsBuild: true,
   },
   {
@@ -380,6 +387,14 @@ const unstaged = [
     isBackground: true,
   },
   {
+    name: 'fuzz',
+    of: 'record',
+    what: 'mutated record batches',
+    command: `${suiteOf('@commitlog/record')} test:fuzz --json`,
+    judged: nothingFailed,
+    isBackground: true,
+  },
+  {
     name: 'kafka-fuzz',
     of: 'kafka',
     what: 'mutated Kafka requests and batches',
@@ -401,7 +416,7 @@ const unstaged = [
 const inStage = (members, stage) => members.map((step) => ({ ...step, stage }));
 
 /** @type {Step[]} */
-export const steps = [...inStage(testsAndBuild, 0), ...inStage(afterBuild, 1), ...unstaged];
+export const steps = [...[quickTests, otherTestsAndBuild, afterBuild, untimed].flatMap(inStage), ...unstaged];
 
 /** @type {(of: import('../workspace.mjs').Package) => Step[]} */
 export function stepsOf({ name, folder, isPrivate }) {

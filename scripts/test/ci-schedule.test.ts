@@ -33,17 +33,15 @@ it('runs the setup alone', async () => {
   expect(await companionsOf('setup')).toEqual([]);
 });
 
-it('never runs two steps in real time at once', async () => {
-  for (const { name } of steps.filter(({ isBackground }) => !isBackground)) {
-    expect((await companionsOf(name)).filter(({ isBackground }) => !isBackground)).toEqual([]);
-  }
+it.each(['integration', 'build', 'faults', 'soak'])('runs no other step in real time during %s', async (name) => {
+  expect((await companionsOf(name)).filter(({ isBackground }) => !isBackground)).toEqual([]);
 });
 
-it.each(['lint', 'layers', 'typecheck', 'knip'])(
-  'runs %s during the soak test, but not during a build',
-  async (name) => {
-    const companions = namesOf(await companionsOf(name));
-    expect(companions).toContain('soak');
-    expect(companions).not.toContain('build');
-  },
-);
+it('runs the steps that judge no times during the upgrade', async () => {
+  expect(namesOf(await companionsOf('upgrade'))).toEqual(expect.arrayContaining(['hostile', 'deploy', 'install']));
+});
+
+it.each(['lint', 'layers', 'typecheck', 'knip'])('runs %s during the faults, but not during a build', async (name) => {
+  expect(namesOf(await companionsOf('faults'))).toContain(name);
+  expect(namesOf(await companionsOf(name))).not.toContain('build');
+});

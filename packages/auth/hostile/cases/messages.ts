@@ -41,9 +41,12 @@ const bodies: ReadonlyArray<readonly [what: string, body: () => Uint8Array, stat
   ],
 ];
 
-/** Created before connecting: this takes seconds, and a silent connection is closed. */
+const bombPartBytes = 10_000_000;
+
+/** A gzip file may have many members. Compressing a gigabyte would take seconds. */
 function bombOf(bytes: number): Buffer {
-  return framed(gzipSync(Buffer.alloc(bytes), { level: 9 }), { isCompressed: true });
+  const member = gzipSync(Buffer.alloc(bombPartBytes), { level: 9 });
+  return framed(Buffer.concat(Array(bytes / bombPartBytes).fill(member)), { isCompressed: true });
 }
 
 const batch = (): Buffer => encodeBatch([{ value: Buffer.from('tea') }, { value: Buffer.from('coffee') }]);
