@@ -56,7 +56,7 @@ export type {
   WantedPartitions,
   WantedRestore,
 } from './records/catalog-types.js';
-export { catalogIn } from './records/copied-catalog.js';
+export { type CopiedCatalog, catalogIn } from './records/copied-catalog.js';
 export {
   parsePartition,
   partitionedNameOf,

@@ -2,7 +2,7 @@ import { defaultLog, type Handlers, notLeader, type Principal, type Security } f
 import type { coordinatorV1 } from '@commitlog/api/peer';
 import type { Broker, Caller } from '@commitlog/broker';
 import type { NodeLogs } from '@commitlog/catalog';
-import { ownCopy, partitionedNameOf } from '@commitlog/catalog';
+import { type CopiedCatalog, ownCopy, partitionedNameOf } from '@commitlog/catalog';
 import type { NodeParts } from '@commitlog/cluster';
 import type { StoreCopy } from '@commitlog/kv';
 import { type Clock, collectInTurns, type Logger, type Random } from '@commitlog/runtime';
@@ -113,9 +113,9 @@ export class NodeGroups {
   }
 
   /** The groups and transactions in a copy of the store. */
-  inCopy(copy: StoreCopy): Promise<CopiedGroups> {
+  inCopy(copy: StoreCopy, catalog: CopiedCatalog): Promise<CopiedGroups> {
     const { system, security, clock, logger } = this.#with;
-    return CopiedGroups.read(copy, { store: system.store, access: new GroupAccess(security), clock, logger });
+    return CopiedGroups.read(copy, catalog, { store: system.store, access: new GroupAccess(security), clock, logger });
   }
 
   async lags(): Promise<readonly GroupLag[]> {

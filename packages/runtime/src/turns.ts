@@ -1,10 +1,17 @@
 import type { Clock } from './clock.js';
 import { Pace } from './pace.js';
 
-const itemsPerTurn = 1000;
-
-/** Visits many items with pauses, so that timers and sockets are served meanwhile. */
-export async function visitInTurns<T>(items: Iterable<T>, clock: Clock, visit: (item: T) => void): Promise<void> {
+/**
+ * Visits many items with pauses, so that timers and sockets are served meanwhile.
+ *
+ * @param itemsPerTurn the default suits items that take a few microseconds each
+ */
+export async function visitInTurns<T>(
+  items: Iterable<T>,
+  clock: Clock,
+  visit: (item: T) => void,
+  itemsPerTurn = 1000,
+): Promise<void> {
   const pace = new Pace({ clock }, itemsPerTurn);
   for (const item of items) {
     visit(item);

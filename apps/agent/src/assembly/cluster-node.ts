@@ -594,7 +594,7 @@ export class ClusterNode implements ClientServices {
     return new Cuts({
       ...{ broker: this.broker, catalog: this.logs.catalog, features, clock, random },
       copyStore: (signal) => system.copy(signal),
-      groupsIn: (copy) => this.#nodeGroups.inCopy(copy),
+      groupsIn: (copy, catalog) => this.#nodeGroups.inCopy(copy, catalog),
       nodes: () => [ownNode(this.#cuts), ...this.#peers.map((node) => otherNode(node, forwarding))],
     });
   }

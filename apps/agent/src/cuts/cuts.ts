@@ -5,6 +5,7 @@ import { type Broker, type Caller, type Permissions, withCatalog } from '@commit
 import {
   type Catalog,
   type CatalogLog,
+  type CopiedCatalog,
   catalogIn,
   logsMax,
   type PartitionedLog,
@@ -21,7 +22,7 @@ export interface CutsComponents {
   readonly broker: Pick<Broker, 'session'>;
   readonly catalog: Pick<Catalog, 'find'>;
   readonly copyStore: (signal: AbortSignal) => Promise<StoreCopy>;
-  readonly groupsIn: (copy: StoreCopy) => Promise<CopiedGroups>;
+  readonly groupsIn: (copy: StoreCopy, catalog: CopiedCatalog) => Promise<CopiedGroups>;
   /** This node, and the others that may answer. */
   readonly nodes: () => readonly CutNode[];
   readonly features: Features;
@@ -60,6 +61,8 @@ const holdMs = { first: 1000, max: 4000 } as const;
 const restFactor = 9;
 /** Size of the names that a cut concerns, unless it has all logs. 50,000 usual ones fit. */
 const nameBytesMax = 4 * 2 ** 20;
+/** Number of logs that get their ends without a pause. */
+const logsPerTurn = 250;
 /** No log has a longer id. */
 const idLengthMax = 64;
 
@@ -184,12 +187,13 @@ export class Cuts {
 
   async #cutOf(copy: StoreCopy, ends: CutEnds, { id, name, caller, permissions }: Request): Promise<Cut> {
     const { catalog, groupsIn, clock } = this.#with;
-    const [copied, groups] = [await catalogIn(copy, clock), await groupsIn(copy)];
-    const all = [(await catalog.find(defaultLog))!.log, ...copied.logs];
+    const copied = await catalogIn(copy, clock);
+    const groups = await groupsIn(copy, copied);
+    const all: readonly CatalogLog[] = [(await catalog.find(defaultLog))!.log, ...copied.logs];
     const isWanted = (...names: (string | undefined)[]): boolean => name === '' || names.includes(name);
     const logs: Cut['logs'][number][] = [];
     let [isWhole, hasHiddenLogs] = [true, false];
-    await visitInTurns(all, clock, (log) => {
+    const add = (log: CatalogLog): void => {
       if (!isWanted(log.name, partitionedNameOf(log))) return;
       if (!permissions.may('any', log)) {
         // With a name, this would tell whether that log exists.
@@ -202,7 +206,8 @@ export class Cuts {
       const end = mayRead && isSettled ? ends.of(log, groups) : undefined;
       if (mayRead && end === undefined) isWhole = false;
       logs.push({ log, end });
-    });
+    };
+    await visitInTurns(all, clock, add, logsPerTurn);
     const partitioned = copied.partitioned.filter((log) => isWanted(log.name) && permissions.may('any', log));
     return { id, logs, partitioned, hasHiddenLogs, groups, isWhole };
   }

@@ -1,5 +1,5 @@
 import type { Handlers, logsV1, Principal } from '@commitlog/api';
-import { type Clock, Pace } from '@commitlog/runtime';
+import { type Clock, Pace, sleep } from '@commitlog/runtime';
 import type { Cut, Cuts } from '../cuts/cuts.js';
 import { described, describedPartitioned } from './log-descriptions.js';
 
@@ -9,9 +9,9 @@ export interface CutHandlersComponents {
 }
 
 /** Number of logs in one response. */
-const pageLogs = 250;
-/** Number of responses without a pause. The description of a group may look at all logs. */
-const responsesPerTurn = 10;
+const pageLogs = 100;
+/** Number of groups without a pause. The description of one may look at all logs. */
+const groupsPerTurn = 10;
 
 /** The calls of `log.v1.Logs` with which a backup takes a cut. */
 export function cutHandlers({
@@ -21,10 +21,10 @@ export function cutHandlers({
   return {
     takeCut: ({ name }, context, responses) =>
       cuts.serve(name, context, async (cut) => {
-        const pace = new Pace({ clock }, responsesPerTurn);
+        const pace = new Pace({ clock }, groupsPerTurn);
         for (const response of responsesOf(cut, name === '' ? context.principal : undefined)) {
           await responses.write(response);
-          await pace.next();
+          await (response.groups.length > 0 ? pace.next() : sleep(0, clock));
         }
       }),
 

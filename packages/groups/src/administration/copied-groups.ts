@@ -1,7 +1,7 @@
 import type { groupsV1, Principal } from '@commitlog/api';
 import { groupActions } from '@commitlog/broker';
+import type { CopiedCatalog } from '@commitlog/catalog';
 import type { StoreCopy } from '@commitlog/kv';
-import { visitInTurns } from '@commitlog/runtime';
 import type { GroupAccess } from '../logs/group-access.js';
 import { LogIndex, type LogIndexComponents } from '../logs/log-index.js';
 import { mayConsume } from '../logs/selections.js';
@@ -42,13 +42,17 @@ export class CopiedGroups {
     this.#rules = { index, access };
   }
 
-  static async read(copy: StoreCopy, components: CopiedGroupsComponents): Promise<CopiedGroups> {
+  static async read(
+    copy: StoreCopy,
+    { logs }: CopiedCatalog,
+    components: CopiedGroupsComponents,
+  ): Promise<CopiedGroups> {
     const scan = new GroupScan();
-    await visitInTurns(copy.from(groupKeys.prefix), components.clock, (entry) => scan.add(entry));
+    await copy.visit(groupKeys.prefix, components.clock, (entry) => scan.add(entry));
     const commits = commitsIn([...copy.from(transactionKeys.prefix)]);
     scan.apply(commits.pending);
     const index = new LogIndex({ ...components, onChange: () => {}, onPurged: () => {} });
-    await index.read(copy);
+    await index.read(logs);
     return new CopiedGroups(scan.groups, commits, index, components.access);
   }
 

@@ -6,10 +6,10 @@ import {
   partitionName,
   sourceNameOf,
 } from '@commitlog/api';
-import type { LogPartition } from '@commitlog/catalog';
+import type { CatalogLog, CopiedCatalog, LogPartition } from '@commitlog/catalog';
 import { decodeLog, isForksOnly, keys, ownCopy, partitionedNameOf, partitionNames, prefixes } from '@commitlog/catalog';
 import type { SystemStore } from '@commitlog/cluster';
-import { type KeyValue, KvError, type StoreCopy } from '@commitlog/kv';
+import { type KeyValue, KvError } from '@commitlog/kv';
 import { type Clock, type Logger, sleep, visitInTurns, Wakeup } from '@commitlog/runtime';
 import type { AwaitedLog } from '../state/ancestor-waits.js';
 import { partitionKey, type Topic } from '../state/kafka-holdings.js';
@@ -151,11 +151,9 @@ export class LogIndex {
     return this.#loaded;
   }
 
-  /** Reads the logs from a copy of the store, instead of following the store. */
-  async read(copy: StoreCopy): Promise<void> {
-    await visitInTurns(copy.from(prefixes.logs), this.#with.clock, (entry) => {
-      this.#set(entry.key.slice(prefixes.logs.length), entry);
-    });
+  /** Takes the logs in a copy of the store, instead of following the store. */
+  read(logs: CopiedCatalog['logs']): Promise<void> {
+    return visitInTurns(logs, this.#with.clock, (log) => this.#put(log.id, log, log.createRevision), pageLogs);
   }
 
   close(): void {
@@ -209,7 +207,10 @@ export class LogIndex {
   }
 
   #set(id: string, current: KeyValue | undefined): void {
-    const log = current && decodeLog(current);
+    this.#put(id, current && decodeLog(current), current?.createRevision ?? 0);
+  }
+
+  #put(id: string, log: CatalogLog | undefined, createRevision: number): void {
     if (log?.isCarrier) return;
     const isDeleted = log === undefined || log.state === 'deleted' || log.state === 'purged' || isForksOnly(log);
     const source = (log ?? this.#logs.get(id))?.deadLettersOf;
@@ -224,10 +225,9 @@ export class LogIndex {
       ids.delete(id);
       if (ids.size === 0) this.#named.delete(name);
     }
-    if (current === undefined || isDeleted) {
+    if (isDeleted) {
       this.#logs.delete(id);
     } else {
-      const { createRevision } = current;
       const { name, deadLettersOf, recovery } = log;
       this.#logs.set(id, {
         id,
@@ -249,7 +249,7 @@ export class LogIndex {
     if (topicNameOf(before) !== topicNameOf(this.#logs.get(id))) this.#topicChanges += 1;
     this.#updateSharedNames(id, [...namesOf(before), ...namesOf(this.#logs.get(id))]);
     this.#with.onChange(id);
-    if (current === undefined) this.#with.onPurged(id);
+    if (log === undefined) this.#with.onPurged(id);
   }
 
   /** A shared name depends on a dead-letter log, on its source, and on any log with that name. */
