@@ -2,6 +2,7 @@ import type { BackupPlace } from '../backup-place.js';
 import type { BackupComponents } from '../components.js';
 import { BackupError } from '../errors.js';
 import { unreadable } from '../files.js';
+import type { LogCopy } from '../log-copy.js';
 import { isDataDirectory, logDirectoryIn } from '../log-directory.js';
 import type { SourceArchive } from './archived-copy.js';
 import { clusterInBackup, type FoundBackup, type Selection } from './backup-source.js';
@@ -75,10 +76,19 @@ function withBackup(cluster: FoundCluster, backup: FoundCluster): FoundCluster {
       ({ log }) =>
         `the log "${log.name}" of the backup is left out: it was deleted, or is newer than the nodes' catalog`,
     );
+  // One decision for all logs, because a transaction that was undecided at the cut spans several.
+  const areNodesLater =
+    isLater(cluster.first, backup.first) &&
+    cluster.others.every(({ log, found }) => isLater(found, backedUp.get(log.id)));
+  const both = (inNodes: FoundRecords, inBackup: FoundRecords = { copies: [] }): FoundRecords =>
+    combined(inNodes, {
+      ...inBackup,
+      copies: inBackup.copies.map((copy) => (areNodesLater && copy.committed) || copy),
+    });
   return {
     ...cluster,
-    first: combined(cluster.first, backup.first),
-    others: cluster.others.map(({ log, found }) => ({ log, found: combined(found, backedUp.get(log.id)) })),
+    first: both(cluster.first, backup.first),
+    others: cluster.others.map(({ log, found }) => ({ log, found: both(found, backedUp.get(log.id)) })),
     warnings: [
       ...(cluster.warnings ?? []),
       ...leftOut,
@@ -87,16 +97,28 @@ function withBackup(cluster: FoundCluster, backup: FoundCluster): FoundCluster {
   };
 }
 
-function combined(inNodes: FoundRecords, inBackup: FoundRecords = { copies: [] }): FoundRecords {
+/** False if a replica ends before the cut, or before the commit of a transaction that it blanks. */
+function isLater({ copies: [replica] }: FoundRecords, inBackup: FoundRecords | undefined): boolean {
+  const copy = inBackup?.copies[0];
+  if (replica === undefined || copy === undefined) return true;
+  const isOpen = replica.openOffsets?.some((offset) => offset < copy.nextOffset);
+  return !isNewer(copy, replica) && !(isOpen && copy.committed !== undefined);
+}
+
+/** A backup has no indexes of Raft. Within a term, offsets have the same order. */
+function isNewer(copy: LogCopy, replica: LogCopy): boolean {
+  // The term of a backup without records is only an upper bound.
+  const laterTerms = copy.firstOffset === copy.nextOffset ? 0 : copy.term - replica.term;
+  return (laterTerms || copy.nextOffset - replica.nextOffset) > 0;
+}
+
+function combined(inNodes: FoundRecords, inBackup: FoundRecords): FoundRecords {
   const [[replica], [copy]] = [inNodes.copies, inBackup.copies];
   const found = { ...inNodes, unreadable: [...(inNodes.unreadable ?? []), ...(inBackup.unreadable ?? [])] };
   if (copy === undefined) return found;
-  // A backup has no indexes of Raft. Within a term, offsets have the same order. The term of a
-  // backup without records is only an upper bound.
-  const laterTerms = replica === undefined || copy.firstOffset === copy.nextOffset ? 0 : copy.term - replica.term;
-  const isNewer = replica === undefined || (laterTerms || copy.nextOffset - replica.nextOffset) > 0;
-  // The nodes have gone on since the cut, so its undecided transactions count as they have ended.
-  if (!isNewer) return { ...found, copies: [...inNodes.copies, { ...(copy.committed ?? copy), isBackup: true }] };
+  if (replica !== undefined && !isNewer(copy, replica)) {
+    return { ...found, copies: [...inNodes.copies, { ...copy, isBackup: true }] };
+  }
   const isEndLost = inNodes.isEndLost === true || inBackup.isEndLost === true;
   return { ...found, copies: [copy, ...inNodes.copies], isEndLost, warnings: inBackup.warnings ?? [] };
 }

@@ -58,12 +58,11 @@ export async function copyCut(
       throw new ApiError('LOG_NOT_FOUND', message);
     }
     const entries = earlierEntries(state.logs, before.logs);
-    const mayHaveGap =
-      (await untilAborted(checkCluster(before, { clusterId, entries }, components), signal)) === 'accepted';
-    const isRestored = mayHaveGap && before.clusterId !== undefined && !isSameCluster;
+    const cluster = await untilAborted(checkCluster(before, { clusterId, entries }, components), signal);
+    const [mayHaveGap, isRestored] = [cluster !== 'unknown', cluster === 'restored'];
     const stored = new Set(await directoriesIn(place));
     const copiedIds = new Set(Array.from(stored, (directory) => partsOfName(directory).id));
-    for (const { id } of state.logs) if (!copiedIds.has(id)) newIds.add(id);
+    for (const { id } of state.logs) if (!copiedIds.has(id) && !entries.has(id)) newIds.add(id);
     const run = new BackupRun(
       {
         clusterId,

@@ -2,8 +2,8 @@ import { isRehearsalId } from '@commitlog/api';
 import type { Commitlog, LogDescription, LogHandle } from '@commitlog/client';
 import { appendTimeOf, nextOffsetOf, termOf } from '@commitlog/record';
 import { hasErrorCode } from '@commitlog/runtime';
-import { type BackedUpLog, type BackupContents, seriesOf } from '../backup-contents.js';
-import { type BackupPlace, copyNamed } from '../backup-place.js';
+import { type BackedUpLog, type BackupContents, partsOfName, seriesOf } from '../backup-contents.js';
+import { type BackupPlace, copyNamed, directoriesIn } from '../backup-place.js';
 import { isDamage } from '../log-copy.js';
 import { BrokenOff } from './backup-log.js';
 import { asStored, type ReadBatch } from './read-batch.js';
@@ -68,33 +68,40 @@ export function requireOwnBackup(dir: string, ownerId: string | undefined, clust
  * Otherwise, all logs of the backup would count as deleted.
  *
  * @returns `unknown` if the backup has only `default`, which every cluster has, and no record of it
- *   could be recognized
+ *   could be recognized. `accepted` if it has this cluster's id, or none
  * @throws BrokenOff
  */
 export async function checkCluster(
   before: BackupContents,
   { clusterId, entries }: { readonly clusterId: string; readonly entries: ReadonlyMap<string, BackedUpLog> },
   { place, client }: { readonly place: BackupPlace; readonly client: Commitlog },
-): Promise<'accepted' | 'unknown'> {
-  if (before.clusterId === undefined || before.clusterId === clusterId) return 'accepted';
+): Promise<'accepted' | 'restored' | 'unknown'> {
+  if (before.clusterId === clusterId) return 'accepted';
+  if (before.logs.length === 0) {
+    // The list is lost, or the first run was interrupted.
+    for (const directory of await directoriesIn(place)) {
+      if (partsOfName(directory).id === 'default' && (await hasCopiedRecord(directory, place, client)))
+        return 'restored';
+    }
+  }
+  if (before.clusterId === undefined) return 'accepted';
   const isNamed = ({ name }: BackedUpLog): boolean => name !== 'default';
-  if ([...entries.values()].some(isNamed)) return 'accepted';
+  if ([...entries.values()].some(isNamed)) return 'restored';
   const example = before.logs.find(isNamed);
   if (example === undefined) {
-    const entry = entries.get('default');
-    if (entry !== undefined && (await hasCopiedRecord(entry, place, client))) return 'accepted';
+    const { directory, boundTo } = entries.get('default') ?? {};
+    if (directory !== undefined && (await hasCopiedRecord(directory, place, client))) return 'restored';
     // Otherwise the update of that copy compares its last record.
-    if (entry?.boundTo === undefined) return 'unknown';
+    if (boundTo === undefined) return 'unknown';
   }
   const lacking = example === undefined ? 'the records of its log "default"' : `its logs such as "${example.name}"`;
   const message = `${place.name} is the backup of the cluster ${before.clusterId}, but this is ${clusterId}, without ${lacking}: check the servers, or start another backup in an empty directory or prefix`;
   throw new BrokenOff('other-records', message, place.name);
 }
 
-/** Compares the first record that a log and its copy both have. A restore of any point keeps it. */
-async function hasCopiedRecord(entry: BackedUpLog, place: BackupPlace, client: Commitlog): Promise<boolean> {
-  if (entry.directory === undefined) return false;
-  await using log = client.log(entry.name);
+/** Compares the first record that `default` and a copy both have. Any restore keeps it. */
+async function hasCopiedRecord(directory: string, place: BackupPlace, client: Commitlog): Promise<boolean> {
+  await using log = client.log('default');
   const firstBatch = async (from: 'start' | { offset: number }): Promise<ReadBatch | undefined> => {
     for await (const batch of log.read({ from, limit: 1, consistency: 'linearizable', ...asStored }).batches())
       return batch;
@@ -102,7 +109,7 @@ async function hasCopiedRecord(entry: BackedUpLog, place: BackupPlace, client: C
   };
   try {
     let first = await firstBatch('start');
-    const copy = first && (await place.read(copyNamed(entry.directory), first.firstOffset));
+    const copy = first && (await place.read(copyNamed(directory), first.firstOffset));
     if (first === undefined || copy === undefined) return false;
     if (first.firstOffset < copy.start.nextOffset) first = await firstBatch({ offset: copy.start.nextOffset });
     for await (const batch of copy.entries) {

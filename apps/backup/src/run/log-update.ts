@@ -26,7 +26,7 @@ export interface LogToUpdate
   readonly owned: ReadonlySet<string>;
   /** False if a gap could also mean that this is another cluster. */
   readonly mayHaveGap: boolean;
-  /** Whether the cluster has another id, and was recognized by a log other than `default`. */
+  /** Whether the cluster was recognized by its logs or records, and not by its id. */
   readonly isRestored: boolean;
   /** Whether the cluster has the id that the backup has stored. */
   readonly isSameCluster: boolean;
@@ -139,12 +139,14 @@ class CopyOfAnother extends Error {}
 async function requireWritable(
   backup: BackupLog,
   isOwn: boolean,
-  { log, old, clusterId, isSameCluster }: LogToUpdate,
+  { log, old, clusterId, isSameCluster, isRestored }: LogToUpdate,
 ): Promise<void> {
   const isSameLog = isSameCluster && old?.id === log.id;
   // Its files were lost. Earlier points would take the records of a restored log for their own.
   if (isOwn && !isSameLog && backup.isNew && old!.nextOffset > 0) throw new CopyOfAnother();
-  if (!isOwn && log.name === 'default' && !(await backup.claim(clusterId))) throw new CopyOfAnother();
+  if (isOwn || log.name !== 'default' || (await backup.claim(clusterId))) return;
+  // Any other cluster is refused when the last record is compared.
+  if (isSameCluster || isRestored) throw new CopyOfAnother();
 }
 
 function headOf({ id: logId, generation, firstOffset = 0 }: BackedUpLog): CopyHead | undefined {

@@ -44,7 +44,7 @@ export async function updateOneLog(place: BackupPlace, client: Commitlog, option
     if (!isNew) requireOwnBackup(place.name, before?.clusterId, clusterId);
     else await change.begin();
     const identity = identityOf(clusterId, logId ?? name);
-    const { boundTo } = before?.logs[0] ?? {};
+    const boundTo = before && boundToOf(before);
     if (boundTo !== undefined && boundTo !== identity) throw otherOutcomes(place.name);
     const updating: UpdateOptions = {
       ...{ logId, sourceId: name === 'default' ? clusterId : logId, repairs, signal },
@@ -81,6 +81,11 @@ export async function updateOneLog(place: BackupPlace, client: Commitlog, option
   } finally {
     await log.close();
   }
+}
+
+/** A list stored by an earlier release only says that the log has had transactions. */
+function boundToOf({ clusterId, logs: [entry] }: BackupContents): string | undefined {
+  return entry?.boundTo ?? (entry?.hasTransactions && clusterId ? identityOf(clusterId, entry.id) : undefined);
 }
 
 function otherOutcomes(path: string): BrokenOff {

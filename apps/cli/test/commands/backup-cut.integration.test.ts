@@ -1,4 +1,4 @@
-import { glob, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, glob, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { encodeBatch } from '@commitlog/record';
 import { expect, it } from 'vitest';
@@ -29,6 +29,9 @@ async function started() {
       await site.node.stop();
       await site.succeed(`restore ${sources} ${name} --node-id n1 ${flags}`.trim());
       site.node = await startedAt(join(dir, name));
+    },
+    async loseList() {
+      for await (const list of glob('backup/**/BACKUP.json*', { cwd: dir })) await writeFile(join(dir, list), '{');
     },
     async replaceWithForeign() {
       await site.node.stop();
@@ -95,8 +98,7 @@ it("does not continue an earlier cluster's copy of `default` after the list is l
   await beginTransaction(site);
   await site.backUp();
   await site.restore('second');
-  for await (const list of glob('backup/**/BACKUP.json*', { cwd: site.dir }))
-    await writeFile(join(site.dir, list), '{');
+  await site.loseList();
   await site.backUp('--repair');
   await site.restore('third');
   expect(await site.values()).toEqual(['last']);
@@ -158,6 +160,26 @@ it('refuses a foreign cluster if the backup has only `default`, with transaction
     status: 2,
     err: expect.stringContaining('start another backup'),
   });
+});
+
+it('refuses a foreign cluster after the list is lost', async () => {
+  const site = await started();
+  await site.append('a');
+  await site.backUp();
+  await site.loseList();
+  await site.replaceWithForeign();
+  await site.append('x', 'y');
+  expect(await site.run('backup backup --repair')).toMatchObject({ status: 2 });
+});
+
+it('aborts a transaction that a stopped node and the cut both have as undecided', async () => {
+  const site = await started();
+  await beginTransaction(site);
+  // As the disk of a node that has lost its power.
+  await cp(join(site.dir, 'first'), join(site.dir, 'stopped'), { recursive: true });
+  await site.backUp();
+  await site.restore('second', 'stopped backup');
+  expect(await site.values()).toEqual(['last']);
 });
 
 it('refuses to continue the backup of one log that has another outcome of a transaction', async () => {
