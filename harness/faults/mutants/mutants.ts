@@ -40,7 +40,7 @@ export const mutants: readonly ScenarioMutant[] = [
         replace: '{ ...cut, ends: new Map(), cutId: cut.id,',
       },
       {
-        file: 'apps/backup/src/run/cluster-backup.ts',
+        file: 'apps/backup/src/run/new-contents.ts',
         find: 'outcomes.filter((outcome) => outcome.isAtCut).length + deleted.length === outcomes.length',
         replace: 'true',
       },
