@@ -124,7 +124,7 @@ it('begins another copy after a gap in a `default` that was restored from an ear
   await site.node.client.logs.create('orders');
   await site.append('a');
   const first = await site.backUp();
-  await site.append(...'bcdefghij');
+  await site.append(...Array<string>(9).fill('b'));
   await site.backUp();
   await site.restore('second', 'backup', first);
   await site.backUp();
