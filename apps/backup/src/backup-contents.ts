@@ -95,6 +95,8 @@ export interface BackedUpGroup {
   readonly progress?: Readonly<Record<string, NonNullable<GroupLogDescription['progress']>>>;
   /** Only Kafka clients have used the group. */
   readonly expires?: boolean;
+  /** Names and patterns of the paused logs. */
+  readonly paused?: readonly string[];
 }
 
 /** What a run has found in the cluster: a restore point. */

@@ -43,6 +43,7 @@ export type {
   Consumer,
   ConsumerCallbacks,
   FailedRecord,
+  RetryBackoff,
   TransformTarget,
   WorkerSettings,
 } from './public/consumer.js';
@@ -58,6 +59,7 @@ export type {
   JobsOptions,
   LogWait,
   MovedCursor,
+  PauseOptions,
   RecordFailure,
   ReplayOptions,
   ReplayStep,

@@ -297,7 +297,7 @@ test('transact commits results whose times are too far apart for one batch', asy
 test('transact makes a dead letter of each record whose results are refused', async () => {
   await fill('picky', 'tea', 'keyless', 'milk', 'missing', 'large', 'sugar');
   await client.logs.change('picky-b', { compact: true });
-  const consumer = client.consumer({ group: 'picky', logs: 'picky-in', on: { deadLetter() {} } });
+  const consumer = client.consumer({ group: 'picky', logs: 'picky-in', maxAttempts: 1, on: { deadLetter() {} } });
   const running = consumer.transact(({ value }) => [
     part('picky-a', value === 'large' ? value.repeat(2_000_000) : value),
     { log: value === 'missing' ? value : 'picky-b', records: [{ value, ...(value !== 'keyless' && { key: value }) }] },
@@ -315,7 +315,7 @@ test('transact stops at a log that lacks a partition, which is not the fault of 
   await client.logs.create('gap', { partitions: 2 });
   await client.logs.delete('gap/1');
   const deadLetter = (): void => void consumer.close();
-  await using consumer = client.consumer({ group: 'gap', logs: 'gap-in', on: { deadLetter } });
+  await using consumer = client.consumer({ group: 'gap', logs: 'gap-in', maxAttempts: 1, on: { deadLetter } });
   const running = consumer.transact(({ value }) => [part('gap', value)]);
   await expect(running).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
 });
@@ -349,6 +349,7 @@ test.each(['transact', 'transform'] as const)('a replay of %s leaves only the re
   await using consumer = client.consumer({
     group: log,
     logs: log,
+    maxAttempts: 1,
     on: { deadLetter: ({ offset }) => offsets.push(offset) },
   });
   const keyed = ['tea'];
@@ -367,7 +368,7 @@ test.each(['transact', 'transform'] as const)('a replay of %s leaves only the re
 
 test('without dead letters, transact stops at a refused result, and keeps the cursor', async () => {
   await fill('stop', 'tea');
-  const consumer = client.consumer({ group: 'stop', logs: 'stop-in', deadLetterLog: false });
+  const consumer = client.consumer({ group: 'stop', logs: 'stop-in', maxAttempts: 1, deadLetterLog: false });
   const running = consumer.transact(({ value }) => [part('stop-a', value), part('missing', value)]);
   await expect(running).rejects.toMatchObject({ code: 'LOG_NOT_FOUND', offset: 0 });
   expect((await client.groups.describe('stop')).logs).toMatchObject([{ cursor: 0 }]);

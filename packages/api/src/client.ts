@@ -63,7 +63,7 @@ export { tracing } from './grpc/tracing.js';
 export { requireOffset } from './integers.js';
 export { lettersNameOf, sourceNameOf } from './letter-names.js';
 export { isLogName, logNameProblem } from './log-name.js';
-export { cutErrorText, retryErrorsMax, type WaitReason } from './log-status.js';
+export { cutErrorText, failingAttemptsMin, retryErrorsMax, type WaitReason } from './log-status.js';
 export { laterPlacesOf } from './outdated-records.js';
 export {
   isPartitionHash,

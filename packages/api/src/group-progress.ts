@@ -17,6 +17,8 @@ export interface Progress {
   /** The front of each slot, if they differ because shares were joined. `front` is the highest. */
   readonly fronts?: readonly number[] | undefined;
   readonly lanes: readonly LaneProgress[];
+  /** Whether the log waits because too many lanes do. Only for display, and not in the bytes. */
+  readonly isFull?: boolean | undefined;
 }
 
 export interface LaneProgress {
@@ -41,7 +43,7 @@ export interface Retry {
   readonly isSingle?: boolean | undefined;
 }
 
-/** An owner opens no further lane at this number. A join of shares may give it more. */
+/** Maximum number of lanes in each slot, and of those for single records in all slots together. */
 export const lanesMax = 1000;
 /** The lanes of a log are divided into slots. A share is a set of them, with one bit for each. */
 export const slotCount = 16;
@@ -57,6 +59,8 @@ export const keptJobsMax = 2000;
 const frontBytes = 8;
 const laneBytes = 21;
 const frontsBytes = 6 * slotCount;
+/** Length of the counts as text. With the most lanes, longer ones would not fit into the store. */
+const countCharactersMax = 3 * lanesMax * slotCount;
 /** Progress stored by release 0.3.0 may also have the flag 2, which is ignored. */
 const flags = { isPostponed: 1, isSingle: 4 } as const;
 
@@ -90,7 +94,8 @@ export function encodeProgress({ front, fronts = [], lanes }: Progress): Encoded
     at = bytes.writeUIntLE(8 * (retry?.attempts ?? 0) + set, at, 3);
   }
   for (const each of ahead) at = bytes.writeUIntLE(front - each, at, 6);
-  const counts = lanes.map(({ count = 1 }) => count);
+  const exact = lanes.map(({ count = 1 }) => count);
+  const counts = exact.join().length <= countCharactersMax ? exact : exact.map((count) => Math.min(count, 99));
   const waiting = lanes.filter(({ retry }) => retry !== undefined).length;
   return { data: bytes, front, waiting, counts: counts.some((count) => count > 1) ? counts : [] };
 }

@@ -4,6 +4,7 @@ export type WaitReason =
   | 'postponed'
   | 'delay'
   | 'paused'
+  | 'group-paused'
   | 'unfinished'
   | 'unsaved-progress'
   | 'max-handlers'
@@ -11,7 +12,7 @@ export type WaitReason =
   | 'letter-search'
   | 'crash-search'
   | 'handover'
-  | 'outage'
+  | 'rate'
   | 'ancestor';
 
 const explanations: Readonly<Record<WaitReason, string>> = {
@@ -19,18 +20,22 @@ const explanations: Readonly<Record<WaitReason, string>> = {
   postponed: 'the handler has postponed a record with retryLater',
   delay: "its next record is younger than the consumer's delay",
   paused: 'the program has paused it',
-  unfinished: 'it has the maximum number of unfinished keys or records (concurrency.unfinished)',
+  'group-paused': 'an operator has paused it, until `commitlog group resume GROUP`',
+  unfinished: 'it has the maximum number of unfinished keys or records',
   'unsaved-progress': 'the cluster has not saved its progress',
   'max-handlers': 'other logs use all handlers of the consumer (maxHandlers)',
   'dead-letter': 'a dead letter cannot be written',
   'letter-search': 'the consumer must first read its last dead letters',
   handover: 'some keys wait for jobs that still run in a former owner or in a replay',
-  outage: 'many records have failed in a row, so new ones begin slowly until one succeeds',
+  rate: 'its keys have used up their rate (concurrency.rate)',
   'crash-search': 'a record that may have ended a process runs alone',
   ancestor: 'the group must first process earlier records of its keys',
 };
 
 const errorCharactersMax = 500;
+
+/** From this number of failed attempts on, a record counts as failing. */
+export const failingAttemptsMin = 10;
 
 /** Maximum length of `HeldLog.retry_errors`. */
 export const retryErrorsMax = 100;

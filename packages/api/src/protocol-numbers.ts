@@ -14,6 +14,8 @@ export const protocolNumbers = {
   orderedConcurrency: 19,
   /** Backups that are the cluster at one instant. */
   backupCuts: 19,
+  /** Consumer groups whose logs an operator has taken from their members. */
+  pausedGroups: 19,
 } as const;
 
 /**

@@ -267,6 +267,10 @@ export interface ShownGroup {
   readonly lag?: number;
   /** Number of those that are not finished. */
   readonly unfinished?: number;
+  /** Number of jobs that keep failing, in all logs. Absent if there are none. */
+  readonly failing?: number;
+  /** The names and patterns of its paused logs. Absent if there are none. */
+  readonly paused?: readonly string[];
   /** Whether `lag` leaves out some logs. Default: false. */
   readonly isLagPartial?: boolean;
 }
@@ -359,6 +363,8 @@ export interface ActionResults {
   /** `log` is the partition, if the request names a partitioned log. */
   readonly 'append-log': { readonly log: string; readonly offset: number };
   readonly 'delete-group': object;
+  readonly 'pause-group': { readonly paused: readonly string[]; readonly isRunning: boolean };
+  readonly 'resume-group': { readonly paused: readonly string[] };
   readonly 'reset-group': { readonly logs: readonly MovedCursor[] };
   readonly 'retry-job': object;
   readonly 'skip-job': object;

@@ -3,6 +3,7 @@ import {
   type groupsV1,
   laneKindOf,
   type Principal,
+  requireInteger,
   requireLogName,
   type Security,
   toStatus,
@@ -15,6 +16,7 @@ import { replayGroupOf } from '@commitlog/record';
 import { type Clock, type Logger, Pace } from '@commitlog/runtime';
 import { GroupAdministration, requireNoKafkaMembers } from './administration/administration.js';
 import { CursorRestore } from './administration/cursor-restore.js';
+import { GroupPauses } from './administration/group-pauses.js';
 import { KafkaExpiry } from './kafka/kafka-expiry.js';
 import { KafkaGroups } from './kafka/kafka-groups.js';
 import { GroupAccess } from './logs/group-access.js';
@@ -98,6 +100,7 @@ const answeredProgressBytesMax = 4 * 1024 * 1024;
 export class GroupCoordinator {
   /** Lists, describes, resets and deletes groups. */
   readonly administration: GroupAdministration;
+  readonly pauses: GroupPauses;
   readonly restore: CursorRestore;
   /** Serves the members that are Kafka clients. */
   readonly kafka: KafkaGroups;
@@ -163,6 +166,7 @@ export class GroupCoordinator {
       },
     });
     this.administration = new GroupAdministration({ ...components, access, index, rounds: this.#rounds });
+    this.pauses = new GroupPauses({ ...components, access, index, rounds: this.#rounds });
     this.restore = new CursorRestore({ ...components, access, index, rounds: this.#rounds });
     const shared = { isLeading: () => true, ...components, index, rounds: this.#rounds };
     this.#progressRoom = new ProgressRoom(shared);
@@ -303,6 +307,7 @@ export class GroupCoordinator {
         isLeaving: member.isLeaving,
         takesReplays: member.takesReplays,
         outputLog: member.outputLog === undefined ? undefined : requireLogName(member.outputLog),
+        delayMs: member.delayMs === undefined ? undefined : requireInteger('delay_ms', member.delayMs),
         host: requireHost(member.host),
         subscription: { subject: subjectOf(principal), ...wish, isFromStart: from === 'start' },
       },

@@ -158,7 +158,7 @@ export function requireProgressFormat(format: string | undefined): string | unde
 }
 
 function requireProgress(
-  { sequence, data, front, waiting, counts, format }: groupsV1.Progress,
+  { sequence, data, front, waiting, counts, format, isFull }: groupsV1.Progress,
   bytesMax: number,
 ): HeldReport['progress'] {
   if (data.length > bytesMax) {
@@ -171,6 +171,7 @@ function requireProgress(
     waiting,
     format: requireProgressFormat(format),
     ...(counts?.length && { counts }),
+    ...(isFull && { isFull }),
   };
 }
 

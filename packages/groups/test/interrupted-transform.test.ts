@@ -23,6 +23,7 @@ it.each([
     topicOf: () => undefined,
     topicNameOf: () => undefined,
     partitionKeyOf: () => undefined,
+    matches: () => false,
   };
   const group = new Group({ name: 'billing', record, createRevision: 1 }, parts, 0, 10_000, topics);
   const selection = { logs: new Set(['in']), version: 1 };

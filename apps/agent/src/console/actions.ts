@@ -4,7 +4,7 @@ import type { ActionResults } from '@commitlog/console';
 import { byteUnits, clearerUnit, parseQuantity, timeUnits, type Units } from '@commitlog/runtime';
 import { appendRecord } from './append.js';
 import { requestRuns } from './compaction.js';
-import { deleteGroup, resetGroup } from './cursors.js';
+import { deleteGroup, pauseGroup, resetGroup, resumeGroup } from './cursors.js';
 import { retryJob, skipJob } from './jobs.js';
 import { namedLog } from './named-log.js';
 import { invalid, isSet, type Parameters, wholeNumber } from './parameters.js';
@@ -54,6 +54,8 @@ export const actions: Actions = {
   'append-log': appendRecord,
   'delete-group': deleteGroup,
   'reset-group': resetGroup,
+  'pause-group': pauseGroup,
+  'resume-group': resumeGroup,
   'replay-group': replayGroup,
   'retry-job': retryJob,
   'skip-job': skipJob,

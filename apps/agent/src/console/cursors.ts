@@ -52,6 +52,21 @@ export async function deleteGroup(request: ConsoleRequest): Promise<ActionResult
   return {};
 }
 
+export async function pauseGroup(request: ConsoleRequest): Promise<ActionResults['pause-group']> {
+  const onlyWaits = request.parameters['only-waits'] === 'true';
+  return await request.services.groupsService.pauseGroup({ ...pauseOf(request), onlyWaits }, request.context);
+}
+
+export async function resumeGroup(request: ConsoleRequest): Promise<ActionResults['resume-group']> {
+  return await request.services.groupsService.resumeGroup(pauseOf(request), request.context);
+}
+
+/** A pause moves no cursor, so it needs no permission for the logs. */
+function pauseOf({ parameters: { group = '', log }, session }: ConsoleRequest): groupsV1.ResumeGroupRequest {
+  session.permissions.requireGroup('admin', group);
+  return { group, logs: log === undefined ? [] : [log] };
+}
+
 function checkedIds(logs: readonly Pick<groupsV1.GroupLog, 'log' | 'logId'>[], request: ConsoleRequest): string[] {
   for (const { log } of logs) requireLog(log, request);
   return logs.map(({ logId }) => logId);

@@ -23,7 +23,15 @@ export async function groupsOf(request: ConsoleRequest): Promise<GroupsAnswer> {
     // The service knows what the subject may do. The visitor's token may allow less.
     const usable = groups.filter(({ group }) => session.permissions.mayUseGroup('describe', group));
     const room = pageGroups - found.length;
-    for (const { group: name, members, logs } of usable.slice(0, room)) found.push({ name, members, logs });
+    for (const { group: name, members, logs, failing, paused } of usable.slice(0, room)) {
+      found.push({
+        name,
+        members,
+        logs,
+        ...(failing !== undefined && { failing }),
+        ...(paused && { paused: paused.patterns }),
+      });
+    }
     after = usable.length > room ? usable[room - 1]!.group : next;
     if (after === '') break;
   }
@@ -127,7 +135,11 @@ function obstaclesOf(
     if (silentMs !== undefined)
       found.push(`${host} has sent no heartbeat for ${seconds(silentMs)}: it is blocked or unreachable.`);
   }
-  for (const { log, slowHandler: slow, deaths, unreadAncestor } of logs) {
+  for (const { log, slowHandler: slow, deaths, unreadAncestor, failing } of logs) {
+    if (failing)
+      found.push(
+        `Jobs that hold back ${log}: ${failing}. Remove the cause, skip them below, or let the worker skip such jobs with giveUp() or maxAttempts.`,
+      );
     if (unreadAncestor)
       found.push(
         `${log} waits for ${unreadAncestor}, which no member reads. Read it too, or reset the group to its end.`,

@@ -140,6 +140,10 @@ export function groupsService(components: GroupsServiceComponents): Handlers<Def
       coordinator.administration.reset(request, principal, signal),
     ),
 
+    pauseGroup: atLeader('pauseGroup', (request, context) => coordinator.pauses.pause(request, context)),
+
+    resumeGroup: atLeader('resumeGroup', (request, context) => coordinator.pauses.resume(request, context)),
+
     restoreCursors: atLeader('restoreCursors', (request, { principal }) => coordinator.restore.add(request, principal)),
 
     deleteGroup: atLeader('deleteGroup', (request, { principal, signal }) =>

@@ -337,15 +337,21 @@ export class Metrics {
       ['group', 'log'],
       async () => (await skipping()).map(({ group, log, skipped }) => ({ labels: { group, log }, value: skipped })),
     );
-    const ofProgress = (field: 'unfinished' | 'front' | 'waitingLanes') => async () =>
+    const ofProgress = (field: 'unfinished' | 'failing' | 'front' | 'waitingLanes') => async () =>
       (await lags()).flatMap(({ group, log, [field]: value }) =>
         value === undefined ? [] : { labels: { group, log }, value },
       );
     this.#scraped.gauges(
       'commitlog_group_unfinished_records',
-      'Jobs that a consumer group has not finished, in the logs that this node leads.',
+      'Jobs that are due, and that a consumer group has not finished, in the logs that this node leads.',
       ['group', 'log'],
       ofProgress('unfinished'),
+    );
+    this.#scraped.gauges(
+      'commitlog_group_failing_records',
+      'Waiting jobs of a consumer group that have failed ten times, or all waiting jobs if they are at their limit.',
+      ['group', 'log'],
+      ofProgress('failing'),
     );
     this.#scraped.gauges(
       'commitlog_group_front_offset',

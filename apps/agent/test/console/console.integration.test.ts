@@ -270,7 +270,16 @@ it('a token for one log shows and changes nothing else, although its creator may
     await expect(answerTo(`/console/${what}`, { log: 'orders' }, isChat)).rejects.toMatchObject({ message });
   }
   await expect(answerTo('/console/create-log', { log: 'chat', partitions: 2 }, isChat)).rejects.toThrow('"chat/*"');
-  for (const action of ['delete-group', 'reset-group', 'replay-group', 'retry-job', 'skip-job', 'abort-transaction']) {
+  for (const action of [
+    'delete-group',
+    'reset-group',
+    'pause-group',
+    'resume-group',
+    'replay-group',
+    'retry-job',
+    'skip-job',
+    'abort-transaction',
+  ]) {
     const request = answerTo(`/console/${action}`, { group: 'orders', transaction: 'orders' }, isChat);
     const message = expect.stringMatching(/^"root" may not admin the consumer group "orders": .*"group:orders"/);
     await expect(request).rejects.toMatchObject({ ...refused, message });

@@ -96,6 +96,8 @@ test.for([
   'listGroups',
   'describeGroup',
   'resetGroup',
+  'pauseGroup',
+  'resumeGroup',
   'restoreCursors',
   'deleteGroup',
   'listJobs',

@@ -32,6 +32,7 @@ export function groupOf(group: BackedUpGroup, ids?: ReadonlySet<string>): GroupT
     metadata: mapOf(group.metadata),
     progress: mapOf(group.progress),
     expires: group.expires,
+    paused: group.paused,
   };
 }
 

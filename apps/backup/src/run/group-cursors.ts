@@ -75,6 +75,7 @@ export function backedUpGroup({ name, createTimeMs, ...described }: GroupDetails
     ...(restored.length > 0 && { restoredResults: Object.fromEntries(restored) }),
     ...(metadata.length > 0 && { metadata: Object.fromEntries(metadata) }),
     ...(progress.length > 0 && { progress: Object.fromEntries(progress) }),
+    ...(described.paused && { paused: described.paused }),
     ...('expires' in described && { expires: described.expires }),
   };
 }

@@ -13,6 +13,7 @@ import { count, moment, some } from '../presentation/quantity.js';
 import { numeric, table } from '../presentation/table.js';
 import { type Place, place, readFrom } from '../records/place.js';
 import { jobCommands } from './group-jobs.js';
+import { pauseCommands } from './group-pause.js';
 
 interface DescribeOptions extends ConnectionOptions {
   readonly all?: boolean;
@@ -58,6 +59,7 @@ export function groupCommands(parent: Command, invocation: Invocation): void {
       ),
     );
   jobCommands(group, invocation);
+  pauseCommands(group, invocation);
   withConnection(group.command('reset'))
     .description('move the cursors of a group; running workers continue there, too')
     .argument('<name>', 'name of the group', nonEmpty)
@@ -87,7 +89,11 @@ export function groupCommands(parent: Command, invocation: Invocation): void {
   withConnection(group.command('replay'))
     .description('let a group process its dead letters again, each of them once')
     .argument('<name>', 'name of the group', nonEmpty)
-    .option('--log <name>', 'only the dead letters of this log; may be repeated', listOf(nonEmpty))
+    .option(
+      '--log <name>',
+      "only the dead letters of this log, or of those that a pattern such as 'orders/*' matches; may be repeated",
+      listOf(nonEmpty),
+    )
     .option('--to-source', 'append them to their original logs, where all groups get them again')
     .addHelpText(
       'after',

@@ -3,7 +3,7 @@ import { shellWord } from '@commitlog/runtime/internal';
 import type { Invocation } from '../invocation.js';
 import { count, delay, moment, some } from '../presentation/quantity.js';
 import { numeric, table } from '../presentation/table.js';
-import { statusText } from './log-status.js';
+import { pausedText, statusText } from './log-status.js';
 
 /** Members have long random ids. Their beginnings tell them apart. */
 const shownIdLength = 8;
@@ -12,7 +12,7 @@ const shownLogsMax = 24;
 
 /** The output of `group describe`. The JSON always has every log. */
 export function printDetails(
-  { name, createTimeMs, members, logs, subscriptions = [], expires }: GroupDetails,
+  { name, createTimeMs, members, logs, subscriptions = [], expires, paused }: GroupDetails,
   { all }: { readonly all: boolean },
   { print }: Invocation,
 ): void {
@@ -60,6 +60,7 @@ export function printDetails(
   const remembered = [...new Set(subscriptions.flatMap(({ patterns }) => patterns))];
   const sentence = [
     `group "${name}": ${some(members.length, 'worker')}, ${some(logs.length, 'log')}, ${isKnown ? '' : 'at least '}${some(unfinished, 'record')} to process`,
+    ...(paused === undefined ? [] : [pausedText(paused)]),
     ...(deadLetters === 0 ? [] : [some(deadLetters, 'pending dead letter')]),
     ...(skipped === 0 ? [] : [`retention removed ${some(skipped, 'record')} before they were processed`]),
   ].join('; ');
@@ -67,7 +68,7 @@ export function printDetails(
     json: {
       ...{ group: name, created: moment(createTimeMs), lag: isKnown ? lag : null, skipped },
       unfinished: isKnown ? unfinished : null,
-      ...{ members, logs, subscriptions, expires },
+      ...{ members, logs, subscriptions, expires, paused },
     },
     text: [
       sentence,
@@ -91,7 +92,11 @@ function obstaclesOf({ name, members, logs }: Pick<GroupDetails, 'name' | 'membe
     if (silentMs === undefined) continue;
     lines.push(`worker ${id.slice(0, shownIdLength)} has been silent for ${delay(silentMs)}: it is blocked or cut off`);
   }
-  for (const { log, slowHandler: slow, deaths, unreadAncestor } of logs) {
+  for (const { log, slowHandler: slow, deaths, unreadAncestor, failing } of logs) {
+    if (failing)
+      lines.push(
+        `"${log}" is held back by ${some(failing, 'job')}, which \`commitlog group jobs ${shellWord(name)}\` lists. Remove the cause, use \`group skip\`, or let the worker skip such jobs with giveUp() or maxAttempts`,
+      );
     if (unreadAncestor)
       lines.push(
         `"${log}" waits for "${unreadAncestor}", which no worker reads. Read it too, or skip its records: commitlog group reset ${shellWord(name)} --log ${unreadAncestor} --to end`,

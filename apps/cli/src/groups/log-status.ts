@@ -27,3 +27,7 @@ function failureFacts({ offset, attempts, timeMs, error, retryAtMs, isDeadLetter
 export function waitingText(waiting: number): string {
   return some(waiting, 'pending retry', 'pending retries');
 }
+
+export function pausedText(patterns: readonly string[]): string {
+  return `paused in ${patterns.includes('*') ? 'all logs' : patterns.join(', ')}`;
+}

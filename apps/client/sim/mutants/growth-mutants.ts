@@ -48,7 +48,7 @@ export const growthMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'packages/groups/src/state/group.ts',
-        find: ' || this.#plan.deferred.some((log) => !this.#ancestors.mustWait(log))',
+        find: ' || this.#plan.deferred.some((log) => !this.#mustWait(log))',
         replace: '',
       },
     ],

@@ -115,8 +115,8 @@ export const laneMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'apps/client/src/group/lanes/lanes.ts',
-        find: 'if (this.isFull) return false;',
-        replace: 'if (this.isFull) { this.front = view.offset + 1; return false; }',
+        find: 'if (!this.#limit.admits(hash)) return false;',
+        replace: 'if (!this.#limit.admits(hash)) { this.front = view.offset + 1; return false; }',
       },
     ],
   },

@@ -330,8 +330,8 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'apps/client/src/group/dead-letters/attempts.ts',
-        find: 'Math.max(2, this.#init.maxAttempts)',
-        replace: 'this.#init.maxAttempts',
+        find: 'Math.max(2, maxAttempts)',
+        replace: 'maxAttempts',
       },
     ],
   },

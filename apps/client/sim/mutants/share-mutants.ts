@@ -8,9 +8,9 @@ export const shareMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'apps/client/src/group/lanes/lanes.ts',
-        find: 'this.all.length >= (this.#settings.unfinished ?? lanesMax)',
+        find: 'if (!this.#limit.admits(hash)) return false;',
         replace:
-          'this.all.length >= (this.#settings.unfinished ?? lanesMax) || this.all.filter((lane) => this.#retryOf(lane)?.attempts).length >= this.#settings.running',
+          'if (!this.#limit.admits(hash) || this.all.filter((lane) => this.#retryOf(lane)?.attempts).length >= this.#settings.running) return false;',
       },
     ],
   },

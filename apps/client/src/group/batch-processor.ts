@@ -1,8 +1,9 @@
+import type { RecordView } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import type { Codec } from '../public/codec.js';
 import type { FailedRecord } from '../public/consumer.js';
 import type { HandlerContext } from '../public/handler.js';
-import type { RecordBatch } from '../public/record.js';
+import type { LogRecord, RecordBatch } from '../public/record.js';
 import { decode, wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
 import { BatchQueue, type BatchSize, type QueuedRecord } from './batch-queue.js';
@@ -10,7 +11,7 @@ import type { Attempts, Failure } from './dead-letters/attempts.js';
 import type { Processor } from './processor.js';
 import type { BatchFeed } from './reading/batch-feed.js';
 import type { LogCursor } from './reading/log-cursor.js';
-import type { CallingWorker } from './record-attempt.js';
+import { type CallingWorker, type RecordHandler, recordAttemptOf, untilFinished } from './record-attempt.js';
 
 /** What a `BatchProcessor` needs of its `LogWorker`. */
 interface BatchWorker extends CallingWorker {
@@ -78,21 +79,38 @@ export class BatchProcessor<T> implements Processor {
     if (worker.position.skipsBefore(batch.firstOffset) && !(await this.#flush())) return;
     const nowMs = this.#with.clock.monotonicMs();
     for (const view of wantedOf(batch)) {
-      let error: unknown;
-      try {
-        if (!worker.letters.has(view)) {
-          this.#queue.add(decode(view, batch, this.#init.codec), view, batch, nowMs);
-          continue;
-        }
-      } catch (undecodable) {
-        error = undecodable;
-      }
-      const failed = { log: worker.assigned.log, offset: view.offset, error, attempts: 1 };
-      if (!(await this.#flush()) || worker.isStopping) return;
-      if (!(await this.#with.attempts.giveUp(worker, view, failed))) return;
-      worker.processed(view.offset + 1);
+      const record = worker.letters.has(view) ? undefined : this.#decoded(view, batch);
+      if (record !== undefined) this.#queue.add(record, view, batch, nowMs);
+      else if (!(await this.#flush()) || !(await this.#addAlone(view, batch))) return;
     }
     while (this.#queue.isFull) if (!(await this.#attempt())) return;
+  }
+
+  #decoded(view: RecordView, batch: StoredBatch): LogRecord<T> | undefined {
+    try {
+      return decode(view, batch, this.#init.codec);
+    } catch {
+      // `#addAlone` tries again, and reports the error.
+      return undefined;
+    }
+  }
+
+  /**
+   * For a record that is a dead letter, or that the codec has refused. The codec gets the attempts
+   * of a handler. The result is that of `#attempt`.
+   */
+  async #addAlone(view: RecordView, batch: StoredBatch): Promise<boolean> {
+    const worker = this.#worker;
+    const { attempts, clock } = this.#with;
+    const decoding: RecordHandler<LogRecord<T>> = {
+      decode: () => decode(view, batch, this.#init.codec),
+      handler: (record) => this.#queue.add(record, view, batch, clock.monotonicMs()),
+    };
+    while (!worker.isOpen) if (!(await worker.opened())) return false;
+    if ((await untilFinished(recordAttemptOf(decoding, worker, attempts), worker)(view, batch)) === 'unfinished')
+      return false;
+    if (this.#queue.first === undefined) worker.processed(view.offset + 1);
+    return true;
   }
 
   async beforeNextBatch(): Promise<void> {
@@ -151,7 +169,13 @@ export class BatchProcessor<T> implements Processor {
       await worker.call(offset, handler, batch);
       if (worker.contexts.hasInterrupted(signal)) signal.throwIfAborted();
     } catch (error) {
-      return await this.#failed(call, { offset, error, signal });
+      return await this.#failed(call, {
+        view: first.view,
+        place: first.record,
+        error,
+        signal,
+        isShared: call.length > 1,
+      });
     }
     this.#resize(call.length, clock.monotonicMs() - startMs);
     this.#finish(call);
@@ -163,16 +187,17 @@ export class BatchProcessor<T> implements Processor {
     const worker = this.#worker;
     const { attempts } = this.#with;
     const [first, last] = [call[0]!, call.at(-1)!];
+    const { offset } = first.view;
     const final = attempts.failed(worker, failure);
     const isMerged = first.stored !== last.stored;
-    const count = final?.attempts ?? worker.retries.get(failure.offset)!.attempts;
+    const count = final?.attempts ?? worker.retries.get(offset)!.attempts;
     // `retryLater` and an interruption use no attempt, and say nothing about the size of a call.
     if (count > 0) this.#shrink(isMerged ? call.length : undefined);
     if (final === undefined) {
-      const isSingle = failure.offset < this.#singleUntilOffset;
+      const isSingle = offset < this.#singleUntilOffset;
       // The cause may be in any stored batch, so the first one keeps all its attempts.
-      worker.retries.amend(failure.offset, { attempts: isMerged ? 0 : count, isSingle });
-      await worker.beforeRetry(failure.offset);
+      worker.retries.amend(offset, { attempts: isMerged ? 0 : count, isSingle });
+      await worker.beforeRetry(offset);
       return !worker.isStopping;
     }
     if (call.length > 1) {

@@ -1,5 +1,6 @@
 import type { groupsV1 } from '@commitlog/api/client';
 import type { Clock } from '@commitlog/runtime';
+import { shellWord } from '@commitlog/runtime/internal';
 import type { ConsumerObserver } from '../connection/consumer-observer.js';
 import { CommitlogError } from '../errors.js';
 import { skippedRecords } from '../failures.js';
@@ -69,9 +70,21 @@ export class ConsumerEvents {
     this.#printer.add('dead letter', { code: 'HANDLER_FAILED', message, thrown: error });
   }
 
-  outage(log: string, failures: number): void {
-    const message = `${failures} records of ${log} have failed in a row, so new ones begin more slowly until one succeeds`;
-    this.#printer.add('outage', { code: 'HANDLER_FAILED', message, thrown: undefined });
+  /**
+   * This and the next one are printed in any case, because they need a person.
+   *
+   * @param isListed whether `group jobs` has the record
+   */
+  failing({ log, offset, attempts, error }: FailedRecord, group: string, isListed: boolean): void {
+    const [verb, place] = isListed ? ['skip', `--offset ${offset}`] : ['reset', `--to ${offset + 1}`];
+    const command = `commitlog group ${verb} ${shellWord(group)} --log ${shellWord(log)} ${place}`;
+    const message = `offset ${offset} of ${log} has failed ${attempts} times. Remove the cause, or skip it with \`${command}\`. To skip such records in the program, throw giveUp(), or set maxAttempts`;
+    this.#printer.add('failing', { code: 'HANDLER_FAILED', message, thrown: error });
+  }
+
+  full(log: string, waiting: number, group: string): void {
+    const message = `${log} waits, because ${waiting} of its keys or records do, which is the limit. \`commitlog group jobs ${shellWord(group)}\` lists them. Remove the cause, use \`group skip\`, or let the program skip them with giveUp() or maxAttempts`;
+    this.#printer.add('full', { code: 'OVERLOADED', message, thrown: undefined });
   }
 
   /** A problem that a person must solve. It is reported once, so it needs no limit. */

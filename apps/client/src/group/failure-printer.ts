@@ -3,7 +3,10 @@ import type { ConsumerObserver } from '../connection/consumer-observer.js';
 import type { CommitlogError } from '../errors.js';
 
 /** Each kind has its own limit, so that many retries do not hide a dead letter. */
-type FailureKind = 'retry' | 'dead letter' | 'outage' | 'call' | 'other';
+type FailureKind = 'retry' | 'dead letter' | 'failing' | 'full' | 'call' | 'other';
+
+/** These repeat while they last. Afterwards, their last message would mislead. */
+const lasting: readonly FailureKind[] = ['failing', 'full', 'call'];
 
 interface Failure extends Pick<CommitlogError, 'code' | 'message'> {
   /** Its stack is printed. */
@@ -41,8 +44,7 @@ export class FailurePrinter {
   /** Prints what is left of the intervals that end by this time. Call it regularly. */
   flush(untilMs: number): void {
     for (const [kind, interval] of this.#intervals) {
-      // These two repeat while they last. Afterwards, their last message would mislead.
-      if (kind !== 'call' && kind !== 'outage' && interval.endMs <= untilMs) this.#print(kind, interval);
+      if (!lasting.includes(kind) && interval.endMs <= untilMs) this.#print(kind, interval);
     }
   }
 

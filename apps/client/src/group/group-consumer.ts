@@ -21,6 +21,7 @@ import { Attempts } from './dead-letters/attempts.js';
 import { CrashRecovery } from './dead-letters/crash-recovery.js';
 import { HandlerLimit } from './handlers/handler-limit.js';
 import { RecordIteration } from './iteration.js';
+import { KeyRate } from './lanes/key-rate.js';
 import { SharedMemory } from './lanes/lane-memory.js';
 import { LaneProcessor } from './lanes/lane-processor.js';
 import { LogWorker, type Partners } from './log-worker.js';
@@ -119,13 +120,15 @@ export class GroupConsumer<T> implements Consumer<T> {
   }
 
   run(handler: (record: LogRecord<T>, context: HandlerContext) => unknown, options?: unknown): Promise<void> {
-    const { codec, lanes, prefetchBytes } = this.#settings;
+    const { codec, group, lanes, prefetchBytes } = this.#settings;
     const { clock } = this.#with.world;
     const init = {
       handler: this.#observer.handler(handler),
       decode: (view: RecordView, place: BatchPlace) => decode(view, place, codec),
     };
     const memories = { flowing: new SharedMemory(prefetchBytes / 4), lagging: new SharedMemory(prefetchBytes / 4) };
+    const total = { count: 0 };
+    const rate = lanes?.startIntervalMs === undefined ? undefined : new KeyRate(lanes.startIntervalMs, clock);
     const processorOf: ProcessorOf = (worker, attempts) => {
       const attempt = recordAttemptOf(init, worker, attempts);
       if (lanes === undefined) return new RecordProcessor(worker, attempt);
@@ -133,7 +136,9 @@ export class GroupConsumer<T> implements Consumer<T> {
         clock,
         memories,
         attempt,
-        onOutage: (failures) => this.#events.outage(worker.assigned.log, failures),
+        total,
+        rate,
+        onFull: (waiting) => this.#events.full(worker.assigned.log, waiting, group),
         onDefect: this.#onDefect,
       });
     };
@@ -283,8 +288,7 @@ export class GroupConsumer<T> implements Consumer<T> {
   }
 
   #forSteps(attempts: Attempts): StepsComponents {
-    const onOutage = (log: string, failures: number): void => this.#events.outage(log, failures);
-    return { attempts, clock: this.#with.world.clock, onOutage, fail: this.#fail };
+    return { attempts, clock: this.#with.world.clock, fail: this.#fail };
   }
 
   /**
@@ -322,6 +326,7 @@ export class GroupConsumer<T> implements Consumer<T> {
         takesReplays: world.readDeadLetters !== undefined,
         progressFormat: how === 'for await' ? undefined : progressFormatOf(lanes?.by ?? 'log'),
         sharesKeys: lanes?.isShared,
+        delayMs: this.#settings.delayMs,
       },
       {
         world,
@@ -350,10 +355,10 @@ export class GroupConsumer<T> implements Consumer<T> {
   }
 
   #attempts(): Attempts {
-    const { group, maxAttempts, retryMs, deadLetterLog } = this.#settings;
+    const { group, lanes, maxAttempts, retryMs, deadLetterLog } = this.#settings;
     const { memberId } = this;
     return new Attempts(
-      { group, memberId, maxAttempts, retryMs, deadLetterLog },
+      { group, memberId, by: lanes?.by ?? 'log', maxAttempts, retryMs, deadLetterLog },
       { world: this.#with.world, events: this.#events, fail: this.#fail },
     );
   }

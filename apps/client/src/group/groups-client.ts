@@ -22,6 +22,7 @@ import type {
   JobPosition,
   JobsOptions,
   MovedCursor,
+  PauseOptions,
   ReplayOptions,
   ReplayStep,
   ResetOptions,
@@ -30,7 +31,7 @@ import type {
 import { requireOptions } from '../public/known-options.js';
 import { requireWithin } from '../public/options.js';
 import { requireSettings } from '../public/settings.js';
-import { wireFrom } from './settings.js';
+import { matches, wireFrom } from './settings.js';
 
 type Client = ServiceClient<typeof groupsV1.GroupsDefinition>;
 type Call<T> = (client: Client, how: CallTimeout, condition: Condition) => Promise<T>;
@@ -109,6 +110,24 @@ export class GroupsClient implements Groups {
     }));
   }
 
+  async pause(name: string, options: PauseOptions = {}): Promise<readonly string[]> {
+    requireOptions('groups.pause', options);
+    const request = { group: named(name), logs: chosenLogs(options.logs) };
+    for (let onlyWaits = false; ; onlyWaits = true) {
+      const { paused, isRunning } = await this.#call((client, how) =>
+        client.pauseGroup({ ...request, onlyWaits }, how),
+      );
+      if (!isRunning) return paused;
+      await sleep(askAgainMs, this.#scope.components.clock);
+    }
+  }
+
+  async resume(name: string, options: PauseOptions = {}): Promise<readonly string[]> {
+    requireOptions('groups.resume', options);
+    const request = { group: named(name), logs: chosenLogs(options.logs) };
+    return (await this.#call((client, how) => client.resumeGroup(request, how))).paused;
+  }
+
   async *jobs(name: string, options: JobsOptions = {}): AsyncGenerator<WaitingJob, void, undefined> {
     requireOptions('groups.jobs', options);
     let after = '';
@@ -138,10 +157,12 @@ export class GroupsClient implements Groups {
 
   async *replay(group: string, options: ReplayOptions = {}): AsyncGenerator<ReplayStep, void, undefined> {
     requireOptions('groups.replay', options);
-    const wanted = new Set(chosenLogs(options.logs));
+    const chosen = chosenLogs(options.logs);
     const { logs } = await this.describe(group, { lag: false });
+    const wanted = new Set(chosen);
+    for (const { log } of logs) if (chosen.some((pattern) => matches(log, pattern))) wanted.add(log);
     // Without a warning, a misspelled name looks like a log without dead letters.
-    for (const log of [...wanted].filter((name) => !logs.some((each) => each.log === name))) {
+    for (const log of chosen.filter((pattern) => !logs.some((each) => matches(each.log, pattern)))) {
       const partitions = await this.#partitionsOf(log);
       for (const partition of partitions) wanted.add(partition);
       if (logs.some((each) => partitions.includes(each.log))) continue;

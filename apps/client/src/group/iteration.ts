@@ -3,7 +3,7 @@ import type { RecordView } from '@commitlog/record';
 import { type Clock, sleep } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import type { Codec } from '../public/codec.js';
-import { ConsumedRecord, type RecordOwner } from '../public/consumer.js';
+import { ConsumedRecord, type FailedRecord, type RecordOwner } from '../public/consumer.js';
 import type { LogRecord } from '../public/record.js';
 import { wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
@@ -28,6 +28,7 @@ interface IterationWorker extends AttemptsWorker {
   readonly isOver: boolean;
   readonly isReady: boolean;
   readonly slowHandler: groupsV1.SlowHandler | undefined;
+  beforeRetry(offset: number): Promise<void>;
   beginCall(offset: number): HandlerCall;
   changed(): Promise<void>;
   endCall(call: HandlerCall): void;
@@ -163,6 +164,8 @@ class IterationProcessor<T> implements Processor {
   #wasAckedLate = false;
   /** A record that the loop does not get: it cannot be decoded, or is a dead letter already. */
   #withheld: { readonly view: RecordView; readonly error: unknown } | undefined;
+  /** A record that the codec gets again, before the next one. */
+  #again: RecordView | undefined;
 
   constructor(codec: Codec<T>, worker: IterationWorker, attempts: Attempts, loop: SharedLoop<T>) {
     this.#codec = codec;
@@ -192,8 +195,9 @@ class IterationProcessor<T> implements Processor {
     while (this.#views !== undefined && !worker.isStopping) {
       this.#loop.ready(this);
       if (this.#withheld === undefined) await worker.changed();
-      else await this.#giveUp(this.#withheld);
+      else await this.#failed(this.#withheld);
     }
+    this.#again = undefined;
     this.#views = undefined;
     this.#loop.done(this);
   }
@@ -216,7 +220,8 @@ class IterationProcessor<T> implements Processor {
   /** The next record, if the loop may have one. */
   take(): ConsumedRecord<T> | undefined {
     if (this.#views === undefined || this.#withheld !== undefined || !this.#worker.isReady) return undefined;
-    const next = this.#views.next();
+    const next = this.#again === undefined ? this.#views.next() : { done: false as const, value: this.#again };
+    this.#again = undefined;
     if (next.done) {
       this.#views = undefined;
       this.#worker.touch();
@@ -268,9 +273,18 @@ class IterationProcessor<T> implements Processor {
     }
   }
 
-  async #giveUp({ view, error }: { readonly view: RecordView; readonly error: unknown }): Promise<void> {
-    const { log } = this.#worker.assigned;
-    const isGivenUp = await this.#attempts.giveUp(this.#worker, view, { log, offset: view.offset, error, attempts: 1 });
+  async #failed({ view, error }: { readonly view: RecordView; readonly error: unknown }): Promise<void> {
+    const worker = this.#worker;
+    const last = worker.letters.has(view)
+      ? { log: worker.assigned.log, offset: view.offset, error, attempts: 1 }
+      : this.#attempts.failed(worker, { view, place: this.#batch!, error, signal: worker.contexts.signal });
+    if (last !== undefined) return await this.#giveUp(view, last);
+    await worker.beforeRetry(view.offset);
+    [this.#again, this.#withheld] = [view, undefined];
+  }
+
+  async #giveUp(view: RecordView, last: FailedRecord): Promise<void> {
+    const isGivenUp = await this.#attempts.giveUp(this.#worker, view, last);
     this.#withheld = undefined;
     if (!isGivenUp) this.#views = undefined;
     else if (this.#last === undefined || this.#worker.cursor >= this.#givenOffset)

@@ -18,8 +18,6 @@ export interface Processor {
   beforeNextBatch?(): Promise<void>;
   /** Resolves when no handler is running. Never rejects. */
   settled(): Promise<void>;
-  /** A handler has thrown an error, and no verdict, in a record's first attempt. */
-  firstAttemptFailed?(): void;
   /** The next batch is from another offset. No handler is running. */
   sought?(): void;
   /** The worker has ended. Abandoned handlers may still run. */

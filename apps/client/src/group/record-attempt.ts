@@ -1,7 +1,7 @@
 import type { RecordView } from '@commitlog/record';
 import type { HandlerContext } from '../public/handler.js';
 import type { BatchPlace } from '../public/record.js';
-import type { Attempts, AttemptsWorker } from './dead-letters/attempts.js';
+import type { Attempts, AttemptsWorker, Failure } from './dead-letters/attempts.js';
 import type { HandlerContexts } from './handlers/handler-contexts.js';
 import type { JobNotes } from './progress/job-notes.js';
 import type { ProgressSaves } from './progress/progress-saves.js';
@@ -47,19 +47,22 @@ export function recordAttemptOf<R, V>(
 ): RecordAttempt {
   const giveUp = async (...last: Parameters<Attempts['giveUp']>): Promise<AttemptOutcome> =>
     (await attempts.giveUp(...last)) ? 'dead letter' : 'unfinished';
-  const failed = (view: RecordView, error: unknown, signal: AbortSignal): ReturnType<RecordAttempt> => {
-    const last = attempts.failed(worker, { offset: view.offset, error, signal });
-    return last === undefined ? 'unfinished' : giveUp(worker, view, last);
+  const failed = (failure: Failure): ReturnType<RecordAttempt> => {
+    const last = attempts.failed(worker, failure);
+    return last === undefined ? 'unfinished' : giveUp(worker, failure.view, last);
   };
   const handled = (result: V): AttemptOutcome => {
     onResult?.(result);
     return 'handled';
   };
   // A function of its own, so that only asynchronous handlers pay for these closures.
-  const settled = (view: RecordView, result: Promise<V>, signal: AbortSignal): Promise<AttemptOutcome> =>
+  const settled = (result: Promise<V>, attempt: Omit<Failure, 'error'>): Promise<AttemptOutcome> =>
     result.then(
-      (value) => (worker.contexts.hasInterrupted(signal) ? failed(view, signal.reason, signal) : handled(value)),
-      (error) => failed(view, error, signal),
+      (value) =>
+        worker.contexts.hasInterrupted(attempt.signal)
+          ? failed({ ...attempt, error: attempt.signal.reason })
+          : handled(value),
+      (error) => failed({ ...attempt, error }),
     );
   return (view, place) => {
     if (worker.letters.has(view)) return 'dead letter';
@@ -70,15 +73,11 @@ export function recordAttemptOf<R, V>(
     }
     if (decision !== undefined || worker.saves.wasFinished(view)) return 'handled';
     const { signal } = worker.contexts;
-    let record: R | undefined;
     try {
-      record = decode(view, place);
-      const result = worker.call(view.offset, handler, record);
-      return result instanceof Promise ? settled(view, result, signal) : handled(result);
+      const result = worker.call(view.offset, handler, decode(view, place));
+      return result instanceof Promise ? settled(result, { view, place, signal }) : handled(result);
     } catch (error) {
-      if (record !== undefined) return failed(view, error, signal);
-      // The codec would refuse the value each time.
-      return giveUp(worker, view, { log: worker.assigned.log, offset: view.offset, error, attempts: 1 });
+      return failed({ view, place, error, signal });
     }
   };
 }

@@ -13,6 +13,7 @@ import type {
   BatchOptions,
   ConsumeFrom,
   ConsumerCallbacks,
+  RetryBackoff,
   TransformTarget,
   WorkerSettings,
 } from '../public/consumer.js';
@@ -22,6 +23,7 @@ import type { Call } from '../public/option-table.js';
 import { isPlain, requireAtMostOne, requireWithin } from '../public/options.js';
 import { requireSettings } from '../public/settings.js';
 import type { BatchSettings } from './batch-processor.js';
+import { attemptsMax, type RetryWaits } from './dead-letters/attempts.js';
 import type { HandlerLimits } from './handlers/handler-calls.js';
 import type { LaneSettings } from './lanes/lanes.js';
 
@@ -36,11 +38,12 @@ export interface CheckedSettings<T> {
   readonly maxHandlers: number | undefined;
   readonly delayMs: number;
   readonly prefetchBytes: number;
-  readonly maxAttempts: number;
+  /** `undefined`: it depends on the order of each record. */
+  readonly maxAttempts: number | undefined;
   readonly slowHandlerMs: number;
   readonly handlerTimeoutMs: number | undefined;
   readonly closeTimeoutMs: number | undefined;
-  readonly retryMs: { readonly first: number; readonly max: number };
+  readonly retryMs: RetryWaits;
   readonly deadLetterLog: string | false | undefined;
   readonly readsDeadLetters: boolean;
   readonly on: ConsumerCallbacks;
@@ -53,7 +56,10 @@ const mebibyte = 1024 * 1024;
 const logsMax = 100;
 /** Number of running handlers of one log with `concurrency: 'key'`. */
 const runningDefault = 64;
-const retryDefault = { first: 100, max: 10_000 };
+const retryDefault = { first: 100, max: 60_000 };
+const retryWaitsMax = 100;
+/** Each key is remembered for this long after its last start. */
+const startIntervalMsMax = 60_000;
 /** The size of a call of `runBatches` without limits. Each log may hold one, so it is small. */
 const mergedDefault = { maxRecords: 1000, maxBytes: 256 * 1024 };
 /** The other limit, if a program sets only one. */
@@ -64,7 +70,7 @@ export function checkedSettings<T>(settings: WorkerSettings<T>, defaultCodec: Co
   requireSettings(settings, "{ group: 'billing', logs: 'orders/*' }");
   requireOptions('consumer', settings);
   const { group, from = 'start', concurrency = 1, deadLetterLog, on = {}, codec = defaultCodec } = settings;
-  const { maxAttempts = 10, prefetchBytes = 16 * mebibyte } = settings;
+  const { maxAttempts, prefetchBytes = 16 * mebibyte } = settings;
   requireGroupName('group', group);
   const logs = listOf(settings.logs ?? []);
   if (logs.length === 0 || logs.length > logsMax) {
@@ -75,7 +81,9 @@ export function checkedSettings<T>(settings: WorkerSettings<T>, defaultCodec: Co
   const delayMs = durationSetting(settings, 'delay', 0, 2 ** 46) ?? 0;
   if (maxHandlers !== undefined) requireWithin('maxHandlers', maxHandlers, 1, 1_000_000);
   requireWithin('prefetchBytes', prefetchBytes, 1, 2 ** 40);
-  requireWithin('maxAttempts', maxAttempts, 1, 1_000_000);
+  if (maxAttempts !== undefined && maxAttempts !== Number.POSITIVE_INFINITY) {
+    requireWithin('maxAttempts', maxAttempts, 1, attemptsMax);
+  }
   const slowHandlerMs = durationSetting(settings, 'slowHandler', 1) ?? 30_000;
   const handlerTimeoutMs = durationSetting(settings, 'handlerTimeout', 1);
   const closeTimeoutMs = durationSetting(settings, 'closeTimeout', 0);
@@ -119,12 +127,31 @@ function lanesOf(concurrency: NonNullable<WorkerSettings<unknown>['concurrency']
   }
   if (unfinished !== undefined) requireWithin('concurrency.unfinished', unfinished, 1, lanesMax);
   requireWithin('concurrency.running', running, 1, unfinished ?? lanesMax);
-  return { by: by ?? 'key-or-record', running, unfinished, isShared: shared };
+  const { rate } = concurrency;
+  if (rate !== undefined && by === 'record') {
+    throw invalid("concurrency.rate: it applies to each key, so expected by: 'key', got by: 'record'");
+  }
+  const paced = rate === undefined ? {} : { startIntervalMs: startIntervalMsOf(rate) };
+  return { by: by ?? 'key-or-record', running, unfinished, isShared: shared, ...paced };
 }
 
-function retryMsOf(retry: WorkerSettings<unknown>['retry']): CheckedSettings<unknown>['retryMs'] {
-  if (retry !== undefined && !isPlain(retry))
-    throw invalid(`retry: expected a value such as { first: '1s', max: '1min' }, got ${inspect(retry)}`);
+function startIntervalMsOf(rate: string): number {
+  const [, count, unit] = (typeof rate === 'string' && /^(\d+(?:\.\d+)?)\/(s|min)$/.exec(rate)) || [];
+  const intervalMs = (unit === 's' ? 1000 : 60_000) / Number(count);
+  if (intervalMs <= startIntervalMsMax) return intervalMs;
+  throw invalid(`concurrency.rate: expected a rate such as '10/s', and at least '1/min', got ${inspect(rate)}`);
+}
+
+function retryMsOf(given: WorkerSettings<unknown>['retry']): RetryWaits {
+  if (Array.isArray(given) && given.length > 0 && given.length <= retryWaitsMax) {
+    const list = Array.from(given, (wait, at) => msWithin(`retry[${at}]`, wait, 1));
+    return { first: list[0]!, max: Math.max(...list), list };
+  }
+  if (given !== undefined && (Array.isArray(given) || !isPlain(given))) {
+    const expected = `a value such as { first: '1s', max: '1min' }, or 1 to ${retryWaitsMax} waits such as ['5s', '1h']`;
+    throw invalid(`retry: expected ${expected}, got ${inspect(given)}`);
+  }
+  const retry = given as RetryBackoff | undefined;
   if (retry?.first === undefined && retry?.max === undefined) return retryDefault;
   const first = retry.first === undefined ? undefined : msWithin('retry.first', retry.first, 1);
   const max = retry.max === undefined ? undefined : msWithin('retry.max', retry.max, first ?? 1);
@@ -157,7 +184,7 @@ export function requireGroupName(setting: string, name: string): void {
 
 /**
  * Checks the arguments of a call that starts a consumer. With a handler that is no function, each
- * record would fail and become a dead letter.
+ * record would fail.
  *
  * @throws CommitlogError `INVALID_ARGUMENT`
  */
@@ -189,7 +216,7 @@ export function requireUnread(setting: string, log: string, { logs, readsDeadLet
 
 /** Whether the consumer can get a log with this name. */
 export function canRead(log: string, reads: Reads): boolean {
-  return typeof log === 'string' && isLogName(log) && (matches(log, reads) || partitionedOf(log, reads) !== undefined);
+  return typeof log === 'string' && isLogName(log) && (isRead(log, reads) || partitionedOf(log, reads) !== undefined);
 }
 
 /**
@@ -198,13 +225,18 @@ export function canRead(log: string, reads: Reads): boolean {
  */
 export function partitionedOf(log: string, reads: Reads): string | undefined {
   const [, name, lettersEnd] = /^(.+)\/\d+((?:\.[^/]+)?\.dead)?$/.exec(log) ?? [];
-  if (name === undefined || matches(log, reads)) return undefined;
+  if (name === undefined || isRead(log, reads)) return undefined;
   const names = lettersEnd === undefined ? [name] : [lettersNameOf(name), name];
   return names.find((each) => reads.logs.includes(each));
 }
 
-function matches(log: string, { logs }: Reads): boolean {
-  return logs.some((name) => (name.endsWith('*') ? log.startsWith(name.slice(0, -1)) : name === log));
+function isRead(log: string, { logs }: Reads): boolean {
+  return logs.some((pattern) => matches(log, pattern));
+}
+
+/** @param pattern the name of a log, or the beginning of one and `*` */
+export function matches(log: string, pattern: string): boolean {
+  return String(pattern).endsWith('*') ? log.startsWith(pattern.slice(0, -1)) : pattern === log;
 }
 
 function listOf(logs: string | readonly string[]): string[] {

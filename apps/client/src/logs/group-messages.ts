@@ -14,12 +14,31 @@ export function detailsOf(answer: groupsV1.DescribeGroupResponse, logs: readonly
     ...(silentMs !== undefined && { silentMs }),
   }));
   const { subscriptions, expires } = answer;
-  const optional = { ...(subscriptions.length > 0 && { subscriptions }), ...(expires && { expires }) };
+  const failing = logs.reduce((sum, log) => sum + (log.failing ?? 0), 0);
+  const optional = {
+    ...(failing > 0 && { failing }),
+    ...(subscriptions.length > 0 && { subscriptions }),
+    ...(expires && { expires }),
+  };
   return { ...summaryOf(answer.group), members, logs: logs.map(logOf), ...optional };
 }
 
-export function summaryOf({ group, members, logs, createTimeMs }: groupsV1.GroupSummary): GroupSummary {
-  return { name: group, memberCount: members, logCount: logs, createTimeMs: Number(createTimeMs) };
+export function summaryOf({
+  group,
+  members,
+  logs,
+  createTimeMs,
+  failing,
+  paused,
+}: groupsV1.GroupSummary): GroupSummary {
+  return {
+    name: group,
+    memberCount: members,
+    logCount: logs,
+    createTimeMs: Number(createTimeMs),
+    ...(failing !== undefined && { failing }),
+    ...(paused !== undefined && { paused: paused.patterns }),
+  };
 }
 
 function logOf({
@@ -32,6 +51,7 @@ function logOf({
   lag,
   lagMs,
   unfinished,
+  failing,
   skipped,
   resetEpoch,
   outputLog,
@@ -62,6 +82,7 @@ function logOf({
     ...(lag !== undefined && { lag: Number(lag) }),
     ...(lagMs !== undefined && { lagMs: Number(lagMs) }),
     ...(unfinished !== undefined && { unfinished: Number(unfinished) }),
+    ...(failing !== undefined && { failing }),
     skipped: Number(skipped),
     ...(resetEpoch !== undefined && { resetEpoch }),
     ...(outputLog !== undefined && { outputLog }),

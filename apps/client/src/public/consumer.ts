@@ -46,9 +46,13 @@ export interface WorkerSettings<T> {
    */
   readonly prefetchBytes?: number;
   /**
-   * Number of times that a handler may fail with a record before it becomes a dead letter. A record
-   * that ends the process becomes one after as many deaths, but at least two. A few deaths
-   * before these serve to find the record. Default 10.
+   * Number of times that a record may fail before it becomes a dead letter. A record that ends the
+   * process becomes one after as many deaths, but at least two. A few deaths before these serve to
+   * find the record.
+   *
+   * Default: `Infinity` for a record that must stay in order, so that none is skipped. It waits
+   * until it succeeds, `commitlog group skip` skips it, or half of its log's retention has passed.
+   * Default 20 for a record that runs in any order, in a replay, and with `deadLetterLog: false`.
    */
   readonly maxAttempts?: number;
   /** Time after which `on.error` and `group describe` report a running handler. Default `'30s'`. */
@@ -64,11 +68,10 @@ export interface WorkerSettings<T> {
    */
   readonly closeTimeout?: Duration;
   /**
-   * Delay before the second attempt, and the longest delay. It doubles each time. Jitter takes off
-   * up to half, but never goes below `first`. By default, `first` is `'100ms'` or a shorter `max`,
-   * and `max` is `'10s'` or a longer `first`.
+   * The waits between attempts: a {@link RetryBackoff}, or a list such as `['5s', '5min', '1h']`,
+   * whose last wait repeats.
    */
-  readonly retry?: { readonly first?: Duration; readonly max?: Duration };
+  readonly retry?: RetryBackoff | readonly Duration[];
   /**
    * Log for records that cannot be processed. Default: `<log>.dead`, which the cluster creates.
    * Another log needs the permission `produce`. `false`: the consumer stops with `HANDLER_FAILED`.
@@ -87,6 +90,14 @@ export interface WorkerSettings<T> {
   readonly on?: ConsumerCallbacks;
 }
 
+/** A wait that doubles with each attempt. Jitter takes off up to half, but never below `first`. */
+export interface RetryBackoff {
+  /** Before the second attempt. Default `'100ms'`, or a shorter `max`. */
+  readonly first?: Duration;
+  /** Default `'1min'`, or a longer `first`. */
+  readonly max?: Duration;
+}
+
 /** How the records of one log are processed at the same time. */
 export interface Concurrency {
   /**
@@ -99,9 +110,15 @@ export interface Concurrency {
   readonly running?: number;
   /**
    * Maximum number of keys or records that run or wait for a retry, from `running` to 1,000.
-   * Default 1,000.
+   * Default: about 15,000 keys, and 1,000 records that run in any order.
    */
   readonly unfinished?: number;
+  /**
+   * How often a handler may start for each key of a log, such as `'10/s'`, and at least `'1/min'`.
+   * The starts are spaced evenly, and retries count. When a key moves to another worker, one start
+   * may be early. Default: no limit.
+   */
+  readonly rate?: `${number}/${'s' | 'min'}`;
   /**
    * Whether consumers that would be idle share the keys of a log, up to 16 of them. Default true.
    * With false in any consumer, each log of the group has one consumer at a time.
@@ -231,8 +248,8 @@ export interface Consumer<T> extends AsyncIterable<ConsumedRecord<T>> {
    *
    * **Promised:** the output log has the results of each input record once, and those of one input
    * record together, even if processes die at any point, are replaced or lose their connection. The
-   * results of an input record that became a dead letter are missing. A record also becomes one if
-   * the log refuses its results.
+   * results of an input record that became a dead letter are missing. If the log refuses a result,
+   * that counts as a failed attempt.
    *
    * **Not promised:** the handler may run several times for a record, and only the results of one
    * run are written. So its other effects may repeat. Results are written again after `commitlog
@@ -255,7 +272,7 @@ export interface Consumer<T> extends AsyncIterable<ConsumedRecord<T>> {
    * Appends what a handler returns for each record to any logs, and moves the group's cursor, in
    * one transaction. So each record has its results exactly once, all or none, even if processes
    * die. The results of consecutive records may share a transaction. A dead letter has no results.
-   * A record also becomes one if its results are invalid or too large, or name an unknown log.
+   * Results that are invalid or too large, or name an unknown log, count as a failed attempt.
    *
    * ```ts
    * await consumer.transact(async ({ value }) => [

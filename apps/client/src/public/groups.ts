@@ -10,6 +10,10 @@ export interface GroupSummary {
   readonly logCount: number;
   /** In milliseconds since 1970-01-01T00:00:00Z. */
   readonly createTimeMs: number;
+  /** The sum of `failing` in all its logs. Absent if it is 0. */
+  readonly failing?: number;
+  /** The names and patterns that {@link Groups.pause} has paused. Absent if there are none. */
+  readonly paused?: readonly string[];
 }
 
 /** A member of a group that is alive. */
@@ -44,8 +48,8 @@ export interface RecordFailure {
 export interface LogWait {
   /**
    * `retry`, `postponed`, `delay`, `paused`, `unfinished`, `unsaved-progress`, `max-handlers`,
-   * `dead-letter`, `letter-search`, `crash-search`, `outage`, `handover` or `ancestor`. Later
-   * releases may add others.
+   * `dead-letter`, `letter-search`, `crash-search`, `rate`, `handover`, `group-paused` or
+   * `ancestor`. Later releases may add others.
    */
   readonly reason: string;
   /** With `retry` and `postponed`: when the first record is due, in ms since 1970. */
@@ -77,10 +81,16 @@ export interface GroupLogDescription {
   /** Age of the oldest of these records in ms; 0 if there is none. Absent if it is unreadable. */
   readonly lagMs?: number;
   /**
-   * `lag` without the finished records after the cursor. It is an estimate while members that share
-   * the log have not read to its end. Absent without `lag`.
+   * `lag` without the finished records after the cursor, and those that are delayed or postponed.
+   * It is an estimate while members that share the log have not read to its end. Absent without
+   * `lag`.
    */
   readonly unfinished?: number;
+  /**
+   * Number of waiting records that have failed ten times. If the log waits at their limit, all of
+   * them count. Absent if there are none.
+   */
+  readonly failing?: number;
   /** Number of records that retention removed before the group has processed them. */
   readonly skipped: number;
   /** Rises with each reset of the cursor. */
@@ -164,7 +174,7 @@ export interface ResetOptions {
 }
 
 export interface ReplayOptions {
-  /** The logs or partitioned logs that the dead letters come from. Default: all of the group. */
+  /** Names and patterns of the logs that the dead letters come from. Default: all of the group. */
   readonly logs?: readonly string[];
   /** Append the letters to these logs, where all groups get them again. Default: false. */
   readonly toSource?: boolean;
@@ -206,6 +216,11 @@ export interface MovedCursor {
    * finished. Absent if there are none.
    */
   readonly repeated?: number;
+}
+
+export interface PauseOptions {
+  /** Names of logs, and patterns such as `orders/*`. At least one. Default: all logs. */
+  readonly logs?: readonly string[];
 }
 
 export interface JobsOptions {
@@ -266,6 +281,20 @@ export interface Groups {
    * All finished records after the new cursor run again. To get past one job, use {@link skip}.
    */
   reset(name: string, options: ResetOptions): Promise<readonly MovedCursor[]>;
+  /**
+   * Takes logs from the group's workers, also from those that start later. Resolves when their
+   * handlers have ended, however long that takes. Needs `admin` for `group:NAME`.
+   *
+   * @returns all names and patterns that are paused
+   * @throws CommitlogError `UNSUPPORTED` for a group of Kafka clients
+   */
+  pause(name: string, options?: PauseOptions): Promise<readonly string[]>;
+  /**
+   * Ends the pauses whose names and patterns match `logs`. One log cannot leave a paused pattern.
+   *
+   * @returns the names and patterns that stay paused
+   */
+  resume(name: string, options?: PauseOptions): Promise<readonly string[]>;
   /**
    * The jobs that wait for another attempt, ordered by log and offset. Needs the permissions of
    * {@link describe}.

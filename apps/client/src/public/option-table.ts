@@ -1,6 +1,6 @@
 import type { DeleteOptions, GetOptions, LookupOptions } from './commitlog.js';
-import type { BatchOptions, ConsumerCallbacks, TransformTarget, WorkerSettings } from './consumer.js';
-import type { Groups, JobsOptions, ReplayOptions, ResetOptions } from './groups.js';
+import type { BatchOptions, ConsumerCallbacks, RetryBackoff, TransformTarget, WorkerSettings } from './consumer.js';
+import type { Groups, JobsOptions, PauseOptions, ReplayOptions, ResetOptions } from './groups.js';
 import type {
   AdoptOptions,
   CompactOptions,
@@ -35,7 +35,7 @@ type TableOf<Options> = Readonly<Record<keyof Extract<Options, object>, OptionKi
 const record: TableOf<RecordOptions> = { key: 'value', headers: 'value', producerTimeMs: 'value' };
 const appendBatch: TableOf<AppendBatchOptions> = { expectedOffset: 'value', signal: 'signal' };
 const position: OptionTable = { offset: 'value', time: 'value' };
-const retry: TableOf<WorkerSettings<unknown>['retry']> = { first: 'value', max: 'value' };
+const retry: TableOf<RetryBackoff> = { first: 'value', max: 'value' };
 
 const logSettings: TableOf<LogSettings> = {
   replicas: 'value',
@@ -106,6 +106,8 @@ interface OptionsByCall {
   readonly 'groups.list': Parameters<Groups['list']>[0];
   readonly 'groups.describe': Parameters<Groups['describe']>[1];
   readonly 'groups.jobs': JobsOptions;
+  readonly 'groups.pause': PauseOptions;
+  readonly 'groups.resume': PauseOptions;
   readonly 'groups.reset': ResetOptions;
   readonly 'groups.replay': ReplayOptions;
   readonly 'groups.delete': object;
@@ -156,9 +158,13 @@ export const optionTables: { readonly [Name in Call]: TableOf<OptionsByCall[Name
     logs: 'value',
     codec: 'value',
     from: position,
-    concurrency: { by: 'value', running: 'value', unfinished: 'value', shared: 'flag' } satisfies TableOf<
-      WorkerSettings<unknown>['concurrency']
-    >,
+    concurrency: {
+      by: 'value',
+      running: 'value',
+      unfinished: 'value',
+      rate: 'value',
+      shared: 'flag',
+    } satisfies TableOf<WorkerSettings<unknown>['concurrency']>,
     maxHandlers: 'value',
     delay: 'value',
     prefetchBytes: 'value',
@@ -200,6 +206,8 @@ export const optionTables: { readonly [Name in Call]: TableOf<OptionsByCall[Name
   'groups.list': { prefix: 'value' },
   'groups.describe': { lag: 'flag' },
   'groups.jobs': { logs: 'value' },
+  'groups.pause': { logs: 'value' },
+  'groups.resume': { logs: 'value' },
   'groups.reset': { to: position, logs: 'value', dryRun: 'flag' },
   'groups.replay': { logs: 'value', toSource: 'flag', onWaiting: 'callback' },
   'groups.delete': {},

@@ -15,7 +15,8 @@ const timeMsMax = 2 ** 46;
 
 /**
  * Throw the result in a handler to get its record again later. This uses no attempt. Records that
- * must stay in order with it wait, too.
+ * must stay in order with it wait, too. If the time is not in the future, the record waits 100 ms,
+ * and twice as long with each repetition, up to a minute.
  *
  * @param time such as `{ after: '5min' }`
  * @throws CommitlogError `INVALID_ARGUMENT` for an invalid time

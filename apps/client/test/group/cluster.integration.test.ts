@@ -88,7 +88,7 @@ test('transform writes results whose times are too far apart for one batch', asy
 test('transform reports a time that is no number as an invalid argument', async () => {
   await Promise.all(['stamps', 'stamped'].map((log) => client.logs.create(log)));
   await put('stamps', 'a', 'b', 'c');
-  const consumer = client.consumer({ group: 'stamped', logs: 'stamps', deadLetterLog: false });
+  const consumer = client.consumer({ group: 'stamped', logs: 'stamps', maxAttempts: 1, deadLetterLog: false });
   const ended = consumer.transform({ to: 'stamped', codec: text() }, ({ value }) => {
     return { value, producerTimeMs: value === 'c' ? (5n as never) : 5 };
   });
@@ -232,7 +232,7 @@ test('transform writes no result of a record if one partition would refuse anoth
   await client.logs.create('sheets');
   await client.logs.create('cells', { partitions: 2, compact: true, contentType: 'application/json' });
   await put('sheets', '1', 'keyless', '2', 'no json', '3');
-  await using consumer = client.consumer({ group: 'sheets', logs: 'sheets', on: { deadLetter() {} } });
+  await using consumer = client.consumer({ group: 'sheets', logs: 'sheets', maxAttempts: 1, on: { deadLetter() {} } });
   void consumer.transform({ to: 'cells', codec: text() }, ({ value, offset }) => [
     ...Array.from('abcd', (key) => ({ key: `${key}${offset}`, value: `${offset}` })),
     value === 'keyless' ? { value: '9' } : { key: `last${offset}`, value: value === 'no json' ? value : `${offset}` },

@@ -42,7 +42,7 @@ test('the cursor of a loop passes a dead letter behind a gap', async () => {
   const world = sparse();
   const codec: Codec<string> = { ...text(), decode: (bytes) => (`${bytes}` === '99' ? JSON.parse('') : `${bytes}`) };
   void (async () => {
-    for await (const record of world.consumer({ codec })) record.ack();
+    for await (const record of world.consumer({ codec, maxAttempts: 1 })) record.ack();
   })();
   await world.pass(3000);
   expect([world.valuesOf('in.dead'), world.cursors.get('in')]).toEqual([['99'], 100]);

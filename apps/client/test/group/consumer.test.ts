@@ -825,7 +825,7 @@ test('a late ack moves the cursor over the dead letters after its record', async
   const world = new ModelWorld();
   world.assign('orders');
   world.put('orders', '"a"', 'x', 'y', '"b"', 'z');
-  const consumer = world.consumer({ codec: json<string>() });
+  const consumer = world.consumer({ maxAttempts: 1, codec: json<string>() });
   const records: { ack(): void }[] = [];
   void (async () => {
     for await (const record of consumer) records.push(record);
@@ -867,7 +867,7 @@ test('a late ack moves the cursor over dead letters and trimmed records between 
   const world = new ModelWorld();
   world.assign('orders');
   world.put('orders', '"a"', 'w', '"b"', 'x');
-  const consumer = world.consumer({ codec: json<string>() });
+  const consumer = world.consumer({ maxAttempts: 1, codec: json<string>() });
   const records: { ack(): void }[] = [];
   void (async () => {
     for await (const record of consumer) records.push(record);

@@ -49,7 +49,7 @@ describe('without a callback, a consumer', () => {
       refuse,
     );
     await world.pass(15_000);
-    expect(printed).toEqual([
+    expect(printed.filter((text) => text.includes('with a retry'))).toEqual([
       expect.stringMatching(/attempt 1 at offset 0 of jobs.*\n {2}TypeError: refused\n +at .*failures\.test/),
       expect.stringMatching(/and 9\d more/),
     ]);
@@ -57,7 +57,7 @@ describe('without a callback, a consumer', () => {
   });
 
   test.each(['waits', 'closes'])('counts all undecodable records when it %s', async (how) => {
-    const { world, consumer, printed } = start({ codec: json() }, succeed);
+    const { world, consumer, printed } = start({ codec: json(), maxAttempts: 1 }, succeed);
     await world.pass(how === 'waits' ? 11_000 : 100);
     if (how === 'closes') await Promise.all([consumer.close(), world.pass(100)]);
     expect(printed).toEqual([
@@ -106,13 +106,6 @@ test('callbacks replace the printing', async () => {
   world.trouble = new CommitlogError('UNAVAILABLE', 'no server', { retryable: true });
   await world.pass(12_000);
   expect([world.valuesOf('jobs.dead'), printed]).toEqual([['a', 'b', 'c'], []]);
-});
-
-test('an outage is printed although the program handles retries', async () => {
-  const { world, printed } = start({ retry, concurrency: { by: 'record' }, on: { retry() {} } }, refuse);
-  world.put('jobs', ...Array(200).fill('a'));
-  await world.pass(1000);
-  expect(printed).toEqual([expect.stringContaining('101 records of jobs have failed in a row')]);
 });
 
 test('retryLater is no failure', async () => {

@@ -1,6 +1,8 @@
-import { encodeProgress, laneHashOf } from '@commitlog/api/client';
+import { encodeProgress, type groupsV1, laneHashOf } from '@commitlog/api/client';
 import { sleep } from '@commitlog/runtime';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
+import { unobserved } from '../../src/connection/consumer-observer.js';
+import { LaneLimit } from '../../src/group/lanes/lane-limit.js';
 import { CommitlogError, type Consumer, giveUp, retryLater, type WorkerSettings } from '../../src/index.js';
 import { ModelWorld } from './model.js';
 
@@ -179,23 +181,77 @@ test.each([5, 'key'] as const)(
   },
 );
 
-test('an outage slows new records down, and its end lets them all run', async () => {
-  const { world, done, start } = backlog(2000, () => 'bad');
-  let isDown = true;
-  start({ concurrency: 10, maxAttempts: 1 }, (record) => isDown && failBad(record));
-  await world.pass(100_000);
-  const letters = world.valuesOf('jobs.dead').length;
-  expect(Math.round(letters / 50)).toBe(5);
-  expect(world.requests.at(-1)!.held[0]!.wait).toEqual({ reason: 'outage' });
-  isDown = false;
-  await world.pass(1100);
-  expect(done).toHaveLength(2000 - letters);
+test('a healthy key passes hundreds that fail in a row', async () => {
+  const { done, work } = backlog(301);
+  await work(
+    100,
+    { concurrency: 'key', retry: minute },
+    ({ offset }) => offset < 300 && Promise.reject(new Error('full')),
+  );
+  expect(done).toEqual([300]);
 });
 
-test('records that a handler gives up are no outage', async () => {
-  const { world, work } = backlog(500);
-  await work(100, { concurrency: 10 }, () => Promise.reject(giveUp('gone')));
-  expect(world.valuesOf('jobs.dead')).toHaveLength(500);
+describe('the limit on waiting records', () => {
+  const postpone = () => Promise.reject(retryLater({ after: '1d' }));
+  const waitingIn = (world: ModelWorld, log = 'jobs') =>
+    (world.progress!.get(log) as unknown as groupsV1.Progress).waiting;
+
+  test.each([
+    ['key', 15_000, 16_000],
+    [{ by: 'record' }, 1000, 1000],
+  ] as const)('with %j is from %i to %i, and is reported', async (concurrency, least, most) => {
+    const { world, start } = backlog(17_000);
+    const warnings = vi.spyOn(unobserved, 'warn').mockReturnValue();
+    start({ concurrency }, postpone);
+    await world.pass(5000);
+    expect(waitingIn(world)).toBeGreaterThanOrEqual(least);
+    expect(waitingIn(world)).toBeLessThanOrEqual(most);
+    expect(world.progress!.get('jobs')).toMatchObject({ isFull: true });
+    expect(warnings.mock.calls[0]![0].message).toMatch(/jobs waits.*limit.*group skip.*giveUp/);
+    warnings.mockRestore();
+    // Progress that has not changed is not sent again.
+    expect(world.requests.at(-1)!.held[0]!.progress).toBeUndefined();
+  });
+
+  test('leaves each log 1,000 keys when the consumer has 16,000', () => {
+    const total = { count: 0 };
+    const fill = (limit: LaneLimit) =>
+      offsets(20_000).filter((hash) => limit.admits(hash) && limit.count(hash, 1) === undefined).length;
+    const [first, second] = [0, 1].map(() => new LaneLimit('key', undefined, total));
+    expect([fill(first!), fill(second!)]).toEqual([16_000, 1000]);
+    first!.close();
+    expect(fill(second!)).toBe(15_000);
+  });
+});
+
+describe('a rate', () => {
+  test('spaces the starts of each key, also its retries, and delays no other key', async () => {
+    const { world, work } = backlog(21, (offset) => (offset < 20 ? 'busy' : 'quiet'));
+    const starts: Record<string, number[]> = { busy: [], quiet: [] };
+    const settings = { concurrency: { by: 'key', rate: '10/s' }, retry: ['1ms'] } as const;
+    await work(3000, settings, ({ key, offset }, { attempt }) => {
+      starts[`${key}`]!.push(world.clock.monotonicMs());
+      if (offset === 3 && attempt === 1) throw new Error('again');
+    });
+    const sinceFirst = (all: number[]) => all.map((ms) => ms - starts.busy![0]!);
+    expect(sinceFirst(starts.busy!)).toEqual(offsets(21).map((at) => 100 * at));
+    expect(sinceFirst(starts.quiet!)).toEqual([0]);
+  });
+
+  test('does not read the log again for each record that it has dropped', async () => {
+    const { world, done, work } = backlog(2000, (offset) => `${offset % 4}`);
+    const reads = vi.spyOn(world, 'read');
+    await work(6000, { concurrency: { by: 'key', rate: '100/s' }, prefetchBytes: 400_000 }, () => {});
+    expect(done).toHaveLength(2000);
+    expect(reads.mock.calls.length).toBeLessThan(100);
+  });
+
+  test.each([{ rate: '10' }, { rate: '0/s' }, { rate: '0.5/min' }, { rate: 10 }, { by: 'record', rate: '1/s' }])(
+    'is refused as %j',
+    (concurrency) => {
+      expect(() => new ModelWorld().consumer({ concurrency } as object)).toThrow(/concurrency\.rate/);
+    },
+  );
 });
 
 test('last attempts keep their time while one record in ten fails', async () => {

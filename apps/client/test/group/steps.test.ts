@@ -10,6 +10,7 @@ import { ModelWorld } from './model.js';
 /** Its logs refuse all batches with a value that ends in `!`. */
 class World extends ModelWorld {
   refusal = new CommitlogError('INVALID_ARGUMENT', 'no shouting', { outcome: 'not-applied' });
+  isRefusing = true;
   readonly errors: string[] = [];
   readonly transactor: NonNullable<GroupWorld['transactor']> = {
     encode: (parts, codec) => encodedParts(parts, codec, 0),
@@ -26,13 +27,12 @@ class World extends ModelWorld {
   }
 
   /** Copies each value of `in` to `out`, except for `-`. */
-  start(how: 'transact' | 'transform', epoch = 1) {
+  start(how: 'transact' | 'transform', epoch = 1, limit: { maxAttempts?: number } = { maxAttempts: 1 }) {
     this.assign('in', { epoch });
     Object.assign(this.assigned[0]!, { losses: epoch - 1 });
-    const on = { deadLetter() {}, error: ({ message }: Error) => this.errors.push(message) };
-    const consumer = this.consumer({ logs: 'in', maxAttempts: 1, on });
+    const on = { retry() {}, deadLetter() {}, error: ({ message }: Error) => this.errors.push(message) };
+    const consumer = this.consumer({ logs: 'in', ...limit, on });
     const resultsOf = (value: string) => {
-      if (value === 'throw') throw new Error('no tea');
       return value === '-' ? [] : [{ value, key: value[0]! }];
     };
     const running =
@@ -44,7 +44,7 @@ class World extends ModelWorld {
 
   async #admit(records: readonly RecordInput[]): Promise<void> {
     await new Promise<void>((resolve) => this.clock.after(1, resolve));
-    if (records.some(({ value }) => Buffer.from(value).toString().endsWith('!'))) throw this.refusal;
+    if (this.isRefusing && records.some(({ value }) => Buffer.from(value).toString().endsWith('!'))) throw this.refusal;
   }
 }
 
@@ -69,34 +69,40 @@ describe.each(['transact', 'transform'] as const)('%s', (how) => {
     expect([await ended, world.valuesOf('in.dead')]).toMatchObject([{ code: refusal.code }, []]);
   });
 
-  test.each([['a!'], ['a!', '-'], ['throw']])('slows down while all records fail like %s %s', async (...values) => {
+  test('by default writes refused results again, before any later ones', async () => {
     const world = new World();
-    world.put('in', ...Array.from({ length: 150 }, () => values).flat(), 'b', ...Array(50).fill(values[0]), 'c');
-    world.start(how);
-    await world.pass(3000);
-    expect(world.valuesOf('in.dead').length).toBeGreaterThan(100);
-    expect(world.valuesOf('in.dead').length).toBeLessThan(130);
-    await world.pass(12_000);
-    expect([world.valuesOf('out'), world.valuesOf('in.dead').length]).toEqual([['b', 'c'], 200]);
+    world.put('in', 'a', 'b!', 'c');
+    world.start(how, 1, {});
+    await world.pass(600_000);
+    expect([world.valuesOf('out'), world.valuesOf('in.dead'), world.cursors.get('in')]).toEqual([['a'], [], 1]);
+    world.isRefusing = false;
+    await world.pass(62_000);
+    expect([world.valuesOf('out'), world.cursors.get('in')]).toEqual([['a', 'b!', 'c'], 3]);
   });
 
-  test('continues after a seek during an outage, and closes during one', async () => {
+  test('lets an operator skip a record whose results are refused', async () => {
     const world = new World();
-    world.put('in', ...Array(300).fill('a!'), 'b');
-    const { consumer, ended } = world.start(how);
+    world.put('in', 'a!', 'b');
+    world.start(how, 1, {});
+    await world.pass(10_000);
+    const note = { id: 1, offset: 0n, lane: 0n, outcome: { kind: 'dead-letter', attempts: 1 } };
+    Object.assign(world.assigned[0]!, { jobs: { busyLanes: [], notes: [note] } });
     await world.pass(3000);
-    consumer.seek('in', 300);
+    expect([world.valuesOf('out'), world.valuesOf('in.dead')]).toEqual([['b'], ['a!']]);
+  });
+
+  test('continues after a seek while results are refused, and closes while they are', async () => {
+    const world = new World();
+    world.put('in', 'a!', 'b');
+    const { consumer, ended } = world.start(how, 1, {});
     await world.pass(3000);
-    expect(world.valuesOf('out')).toEqual(['b']);
-    const before = world.valuesOf('in.dead').length;
-    world.put('in', ...Array(300).fill('a!'));
+    consumer.seek('in', 1);
+    await world.pass(3000);
+    world.put('in', 'c!', 'd');
     await world.pass(3000);
     void consumer.close();
     await world.pass(1000);
-    expect([await ended, world.cursors.get('in')]).toEqual([
-      undefined,
-      301 + world.valuesOf('in.dead').length - before,
-    ]);
+    expect([await ended, world.valuesOf('out'), world.cursors.get('in')]).toEqual([undefined, ['b'], 2]);
   });
 });
 
@@ -131,7 +137,7 @@ test('transform loses no result if a corrected program gives a key to a refused 
   world.put('in', 'a', 'b', 'keyless!', 'c');
   const run = (resultOf: (value: string) => { value: string; key?: string }) =>
     world
-      .consumer({ logs: 'in', deadLetterLog: false })
+      .consumer({ logs: 'in', deadLetterLog: false, maxAttempts: 1 })
       .transform({ to: 'out', codec: text() }, ({ value }) => resultOf(value))
       .catch((error: CommitlogError) => error);
   world.assign('in');

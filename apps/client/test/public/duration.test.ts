@@ -25,7 +25,7 @@ it('accepts a unit in each duration of a consumer', () => {
 });
 
 it.each<[NonNullable<WorkerSettings<unknown>['retry']>, number, number]>([
-  [{ first: '1s' }, 1000, 10_000],
+  [{ first: '1s' }, 1000, 60_000],
   [{ first: '1min' }, 60_000, 60_000],
   [{ max: '1s' }, 100, 1000],
   [{ max: '20ms' }, 20, 20],

@@ -2,22 +2,61 @@ import type { ActionResults, MovedCursor } from '../answers.js';
 import type { Action } from './action.js';
 import { addressOf } from './address.js';
 import { element } from './dom.js';
-import { placeField } from './fields.js';
+import { type Field, placeField } from './fields.js';
 import { countText } from './shown.js';
+import { pause } from './view.js';
 
 /** Number of logs that a text names. */
 const namedMax = 5;
+const askAgainMs = 250;
+
+function logField(): Field {
+  const log = element('input', { placeholder: 'all logs of the group', autocomplete: 'off' });
+  return { option: 'log', label: 'Log', controls: [log], value: () => log.value.trim() };
+}
+
+export function pauseGroup(group: string): Action {
+  return {
+    name: 'pause-group',
+    title: `Pause ${group}`,
+    subject: group,
+    fields: [logField()],
+    label: 'Pause',
+    run: async ({ parameters, server, signal, onProgress }) => {
+      let result = await server.act('pause-group', parameters, signal);
+      while (result.isRunning) {
+        onProgress('Waiting for running handlers');
+        await pause(askAgainMs, signal);
+        result = await server.act('pause-group', { ...parameters, 'only-waits': 'true' }, signal);
+      }
+      return pausedText(group, result.paused);
+    },
+  };
+}
+
+export function resumeGroup(group: string): Action {
+  return {
+    name: 'resume-group',
+    title: `Resume ${group}`,
+    subject: group,
+    fields: [logField()],
+    label: 'Resume',
+    run: async ({ parameters, server, signal }) =>
+      pausedText(group, (await server.act('resume-group', parameters, signal)).paused),
+  };
+}
+
+function pausedText(group: string, patterns: readonly string[]): string {
+  if (patterns.length === 0) return `${group} is not paused.`;
+  return `${group} is paused in ${patterns.includes('*') ? 'all logs' : patterns.join(', ')}.`;
+}
 
 export function resetGroup(group: string): Action {
-  const log = element('input', { placeholder: 'all logs of the group', autocomplete: 'off' });
   return {
     name: 'reset-group',
     title: `Reset the cursors of ${group}`,
     subject: group,
-    fields: [
-      placeField('to', 'Reset to', ['start', 'end', 'offset', 'time']),
-      { option: 'log', label: 'Log', controls: [log], value: () => log.value.trim() },
-    ],
+    fields: [placeField('to', 'Reset to', ['start', 'end', 'offset', 'time']), logField()],
     label: 'Reset',
     warning: async ({ parameters, server, signal }) => {
       const { logs } = await server.act('reset-group', { ...parameters, 'dry-run': 'true' }, signal);

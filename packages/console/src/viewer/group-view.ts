@@ -2,7 +2,7 @@ import type { ShownCursor } from '../answers.js';
 import { type ActionDialogComponents, actionButton } from './action-dialog.js';
 import { type Address, addressOf } from './address.js';
 import { element } from './dom.js';
-import { deleteGroup, replayGroup, resetGroup } from './group-actions.js';
+import { deleteGroup, pauseGroup, replayGroup, resetGroup, resumeGroup } from './group-actions.js';
 import { GroupJobs } from './group-jobs.js';
 import { GroupStatus } from './group-status.js';
 import { lettersLink, logLink } from './log-rows.js';
@@ -46,6 +46,8 @@ export class GroupView implements View {
     this.#actions = element(
       'div',
       { class: 'bar', hidden: true },
+      actionButton('Pause', () => pauseGroup(name), components),
+      actionButton('Resume', () => resumeGroup(name), components),
       actionButton('Reset cursors', () => resetGroup(name), components),
       actionButton('Replay dead letters', () => replayGroup(name), components),
       actionButton('Delete group', () => deleteGroup(name), components),

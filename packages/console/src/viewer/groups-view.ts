@@ -36,11 +36,21 @@ export class GroupsView implements View {
   }
 }
 
-function rowOf({ name, members, logs, lag, unfinished, isLagPartial }: ShownGroup): Row {
+function rowOf({ name, members, logs, lag, unfinished, failing, paused, isLagPartial }: ShownGroup): Row {
   const link = element('a', { href: addressOf(['group', name]) }, name);
   const bound = isLagPartial ? 'at least ' : '';
   const jobs = unfinished === undefined ? '' : `${bound}${countText(unfinished)}`;
   const trend = element('span', {}, bound, lagTrend(`group ${name}`, lag));
-  const cells = [link, countText(members), countText(logs), jobs, trend];
+  const advice = 'Open the group to skip them, or use giveUp() or maxAttempts in its worker.';
+  const problem = failing
+    ? element('div', { class: 'problem' }, `Held back by ${countText(failing, 'job')}. ${advice}`)
+    : '';
+  const cells = [
+    element('div', {}, link, paused ? ` (paused: ${paused.join(', ')})` : '', problem),
+    countText(members),
+    countText(logs),
+    jobs,
+    trend,
+  ];
   return { key: name, cells };
 }

@@ -4,7 +4,7 @@ import { ownCopy } from '@commitlog/catalog';
 import type { SystemStore } from '@commitlog/cluster';
 import { pagesOf, revisionOf } from '@commitlog/cluster';
 import type { KeyValue } from '@commitlog/kv';
-import { type Clock, sleep, TaskLimit, untilAborted, withTimeout } from '@commitlog/runtime';
+import { bufferOf, type Clock, sleep, TaskLimit, untilAborted, withTimeout } from '@commitlog/runtime';
 import type { GroupAccess } from '../logs/group-access.js';
 import type { IndexedLog, LogIndex } from '../logs/log-index.js';
 import type { LogPositions } from '../logs/log-positions.js';
@@ -13,7 +13,14 @@ import { invalid, requireAnyGroupName, requireFrom, requireWish } from '../reque
 import type { FindGroup, Rounds } from '../rounds/rounds.js';
 import { emptyRoster } from '../state/classic-members.js';
 import type { Group } from '../state/group.js';
-import { decodeGroup, decodeRoster, groupKeys, parseGroupKey } from '../state/group-records.js';
+import {
+  decodeCursor,
+  decodeGroup,
+  decodeRoster,
+  groupKeys,
+  parseGroupKey,
+  type StoredGroup,
+} from '../state/group-records.js';
 import type { Roster } from '../state/kafka-protocol.js';
 import { cursorGrowth } from '../state/key-limits.js';
 import { leaseMs } from '../state/lease.js';
@@ -33,7 +40,7 @@ import {
 } from './described-cursors.js';
 import { describedKafkaMembers, kafkaOwnersOf } from './kafka-shares.js';
 import { statusesOf, withoutErrorTexts } from './log-statuses.js';
-import { unfinishedFrom } from './unfinished.js';
+import { failingIn, unfinishedFrom } from './unfinished.js';
 
 export interface GroupAdministrationComponents {
   readonly store: SystemStore;
@@ -90,7 +97,7 @@ export class GroupAdministration {
     for await (const entry of this.#records(prefix, after)) {
       const { group } = parseGroupKey(entry.key);
       if (!isVisible(group)) continue;
-      groups.push(await this.#summaryOf(group, decodeGroup(entry).createdMs));
+      groups.push(await this.#summaryOf(group, decodeGroup(entry)));
       if (groups.length === wanted) return { groups, next: group, revision, hasHidden };
     }
     return { groups, next: '', revision, hasHidden };
@@ -324,13 +331,27 @@ export class GroupAdministration {
     }
   }
 
-  async #summaryOf(group: string, createdMs: number): Promise<groupsV1.GroupSummary> {
-    const { store, clock } = this.#with;
-    let logs = 0;
+  async #summaryOf(group: string, { createdMs, paused }: StoredGroup): Promise<groupsV1.GroupSummary> {
+    const { store, clock, index } = this.#with;
+    let [logs, failing] = [0, 0];
     const range = { prefix: groupKeys.cursors(group), ...ownCopy };
-    for await (const { entries } of pagesOf(range, { store, clock })) logs += entries.length;
+    for await (const { entries } of pagesOf(range, { store, clock })) {
+      logs += entries.length;
+      // Few cursors have progress, and decoding the others would be slow.
+      for (const entry of entries.filter(({ value }) => bufferOf(value).includes('"progress"'))) {
+        await index.loaded();
+        if (index.get(entry.key.slice(range.prefix.length))) failing += failingIn(decodeCursor(entry));
+      }
+    }
     const members = this.#nativeCountOf(group) + (await this.#rosterOf(group)).members.length;
-    return { group, members, logs, createTimeMs: BigInt(createdMs) };
+    return {
+      group,
+      members,
+      logs,
+      createTimeMs: BigInt(createdMs),
+      ...(failing > 0 && { failing }),
+      ...(paused && { paused: { patterns: [...paused] } }),
+    };
   }
 
   #nativeCountOf(group: string): number {
@@ -383,7 +404,10 @@ export class GroupAdministration {
       const from = { offset: stored!.cursor };
       const { offset, endOffset } = await inTurn(this.#asking, late, () => positions.find(log.name, from, log.id));
       const lag = Math.max(endOffset - offset, 0);
-      const unfinished = BigInt(unfinishedFrom({ offset, endOffset }, stored));
+      const { delayMs = 0 } = stored!;
+      const findDueEnd = () => positions.find(log.name, { time: nowMs - delayMs + 1 }, log.id);
+      const dueEnd = delayMs > 0 && lag > 0 ? (await inTurn(this.#reading, late, findDueEnd)).offset : endOffset;
+      const unfinished = BigInt(unfinishedFrom({ offset, endOffset: dueEnd }, stored, nowMs));
       const counted = { endOffset: BigInt(endOffset), lag: BigInt(lag), unfinished };
       yield counted;
       const readTime = (): Promise<number> => positions.appendTimeAt(log.name, offset, log.id);

@@ -70,11 +70,17 @@ export function withoutCursor(
 
 export function describedGroup(
   group: string,
-  { createdMs, subscriptions = [], kafkaUsedMs }: StoredGroup,
+  { createdMs, subscriptions = [], kafkaUsedMs, paused }: StoredGroup,
   { members, logs }: { readonly members: groupsV1.GroupMemberDescription[]; readonly logs: number },
 ): Omit<groupsV1.DescribeGroupResponse, 'logs' | 'next'> {
   return {
-    group: { group, members: members.length, logs, createTimeMs: BigInt(createdMs) },
+    group: {
+      group,
+      members: members.length,
+      logs,
+      createTimeMs: BigInt(createdMs),
+      ...(paused && { paused: { patterns: [...paused] } }),
+    },
     members,
     subscriptions: subscriptions.map((each) => ({ ...each, patterns: [...each.patterns] })),
     ...(kafkaUsedMs !== undefined && { expires: true }),

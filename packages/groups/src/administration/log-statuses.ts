@@ -4,11 +4,12 @@ import { reportedDeaths } from '../state/crashes.js';
 import type { Group } from '../state/group.js';
 import type { HeldReport } from '../state/member.js';
 import { sharesOf, shownProgress } from '../state/shares.js';
+import { failingIn } from './unfinished.js';
 
 /** What holds up a group in a log. */
 type LogStatus = Pick<
   groupsV1.GroupLog,
-  'slowHandler' | 'lastFailure' | 'wait' | 'deaths' | 'unreadAncestor' | 'front' | 'waitingLanes'
+  'slowHandler' | 'lastFailure' | 'wait' | 'deaths' | 'unreadAncestor' | 'front' | 'waitingLanes' | 'failing'
 >;
 
 /** The status of each log with a cursor, by its id. */
@@ -21,15 +22,17 @@ export function statusesOf(group: Group, index: LogIndex, nowMs: number): Readon
     const { slowHandler, lastFailure, wait } = merged(reports.get(log) ?? []);
     // Only the SDK's members wait for ancestors.
     const ancestor = members.length > 0 ? nameOf(group.awaitedAncestorOf(log)) : undefined;
+    const ownWait = ancestor === undefined ? wait : { reason: 'ancestor', ancestor };
     const progress = shownProgress(stored);
     statuses.set(log, {
       slowHandler,
       lastFailure,
-      wait: ancestor === undefined ? wait : { reason: 'ancestor', ancestor },
+      wait: group.isPaused(log) ? { reason: 'group-paused' } : ownWait,
       deaths: highest(sharesOf(stored).map(reportedDeaths), ({ count }) => count),
       unreadAncestor: nameOf(group.unreadAncestors.get(log)),
       front: progress && BigInt(progress.front),
       waitingLanes: progress?.waitingLanes,
+      failing: (progress && failingIn(stored)) || undefined,
     });
   }
   return statuses;

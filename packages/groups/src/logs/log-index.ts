@@ -90,6 +90,14 @@ export class LogIndex {
     return Array.from(this.#named.get(name) ?? [], (id) => this.#logs.get(id)!);
   }
 
+  /** Unlike a member's patterns, these match dead-letter logs and others alike. */
+  matches(id: string, patterns: readonly string[]): boolean {
+    const log = this.#logs.get(id);
+    const isMatch = (pattern: string): boolean =>
+      pattern.endsWith('*') ? log!.name.startsWith(pattern.slice(0, -1)) : this.#named.get(pattern)?.has(id) === true;
+    return log !== undefined && patterns.some(isMatch);
+  }
+
   /** What a name stands for in Kafka's protocol. Takes constant time. */
   topicOf(name: string): Topic | undefined {
     const [first = ''] = name.includes('/') ? [] : (this.#named.get(name) ?? []);

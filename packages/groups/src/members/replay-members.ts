@@ -69,6 +69,7 @@ export class ReplayMembers {
       progressFormat,
       isLeaving,
       sharesKeys: false,
+      delayMs: undefined,
       subscription: undefined,
     };
     replay.hear(this.#with.room.admit(replay, { ...report, ...changes, from: 'start' }), nowMs);

@@ -39,6 +39,8 @@ export interface GroupToRestore {
   readonly progress?: ReadonlyMap<string, PortableProgress>;
   /** Only Kafka clients have used the group. Its idle time begins again with the restore. */
   readonly expires?: boolean | undefined;
+  /** Names and patterns of the paused logs. */
+  readonly paused?: readonly string[] | undefined;
 }
 
 /** A log that may have results of `transform`. */

@@ -32,8 +32,8 @@ export class RestoredGroups {
     const ends = Array.from(this.#inputs.values(), ({ newId, nextOffset }) => [newId, nextOffset] as const);
     yield* restoredEpochContent(ends, nowMs);
     for (const group of this.#groups) {
-      const { name, createdMs, subscriptions, expires } = group;
-      const record = { createdMs, subscriptions, isRestored: true, ...(expires && { kafkaUsedMs: nowMs }) };
+      const { name, createdMs, subscriptions, expires, paused } = group;
+      const record = { createdMs, subscriptions, paused, isRestored: true, ...(expires && { kafkaUsedMs: nowMs }) };
       yield [groupKeys.group(name), encodeGroup(record)];
       for (const [log, cursor] of this.cursors.of(group, this.#inputs, nowMs)) {
         const { newId, nextOffset } = this.#inputs.get(log)!;
@@ -70,6 +70,7 @@ function groupToRestore({ name, record, cursors }: ScannedGroup): GroupToRestore
     name,
     createdMs: record.createdMs,
     subscriptions: record.subscriptions,
+    paused: record.paused,
     expires: record.kafkaUsedMs !== undefined,
     cursors: byLog(({ cursor }) => cursor),
     metadata: byLog(({ metadata }) => metadata || undefined),

@@ -52,7 +52,10 @@ export interface RoundsComponents {
   readonly store: SystemStore;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly index: Pick<LogIndex, 'get' | 'named' | 'topicOf' | 'topicNameOf' | 'awaitedBy' | 'partitionKeyOf'>;
+  readonly index: Pick<
+    LogIndex,
+    'get' | 'matches' | 'named' | 'topicOf' | 'topicNameOf' | 'awaitedBy' | 'partitionKeyOf'
+  >;
   readonly table: TransactionTable;
   /** Maximum number of operations in one write. Default: 1,000. */
   readonly writeOperationsMax?: number;

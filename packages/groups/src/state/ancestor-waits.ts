@@ -13,6 +13,8 @@ export interface AwaitedLog {
 
 /** What a group asks about logs. */
 export interface GroupLogs extends Topics {
+  /** Whether one of these names and patterns stands for the log with this id. */
+  matches(log: string, patterns: readonly string[]): boolean;
   /** The name by which Kafka's clients know the log with this id. */
   topicNameOf(log: string): string | undefined;
   /** The log with a name, or the partitions of the partitioned log with it. */

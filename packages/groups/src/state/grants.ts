@@ -1,10 +1,9 @@
-import type { AncestorWaits } from './ancestor-waits.js';
 import { orphaned } from './crashes.js';
 import type { Cursors } from './cursors.js';
 import { firstCursor, lettersAhead, resultsAhead, type StoredCursor, type StoredGroup } from './group-records.js';
 import { knowsKeptLanes } from './jobs.js';
 import type { From, Member, MemberReport } from './member.js';
-import type { Plan, Vacancy } from './plan.js';
+import type { Plan, PlanComponents, Vacancy } from './plan.js';
 import { granted, isSplittable } from './shares.js';
 
 /**
@@ -26,7 +25,7 @@ export interface GrantsComponents {
   readonly members: ReadonlyMap<string, Member>;
   readonly cursors: Cursors;
   readonly plan: Plan;
-  readonly ancestors: AncestorWaits;
+  readonly mustWait: PlanComponents['mustWait'];
 }
 
 /**
@@ -38,17 +37,17 @@ export class Grants {
   readonly #members: ReadonlyMap<string, Member>;
   readonly #cursors: Cursors;
   readonly #plan: Plan;
-  readonly #ancestors: AncestorWaits;
+  readonly #mustWait: GrantsComponents['mustWait'];
   /** The logs whose cursors are known to lie within them. */
   readonly #checked: Set<string> = new Set();
   /** Where the next owners of free logs begin. */
   readonly #starts: Map<string, number> = new Map();
 
-  constructor({ members, cursors, plan, ancestors }: GrantsComponents) {
+  constructor({ members, cursors, plan, mustWait }: GrantsComponents) {
     this.#members = members;
     this.#cursors = cursors;
     this.#plan = plan;
-    this.#ancestors = ancestors;
+    this.#mustWait = mustWait;
   }
 
   /** The free logs whose next owner needs to know where to begin. */
@@ -90,7 +89,7 @@ export class Grants {
     const next = this.#members.get(to)!.report!;
     const first = this.#checked.has(log) ? known?.cursor : this.#starts.get(log);
     if (first === undefined || !this.#plan.isVacant(vacancy)) return;
-    if (this.#ancestors.mustWait(log)) {
+    if (this.#mustWait(log)) {
       this.#defer(log, first, next, record);
       return;
     }
@@ -100,6 +99,7 @@ export class Grants {
     this.#cursors.change(log, {
       ...granted(stored, { slots, start }, next),
       outputLog: next.outputLog,
+      delayMs: next.delayMs,
       restoredResults: resultsAhead(stored),
       letters: lettersAhead(stored),
       notes: next.takesNotes ? stored.notes : undefined,
@@ -113,10 +113,10 @@ export class Grants {
     if (!isSplittable(stored, next.progressFormat)) this.#plan.isStale = true;
   }
 
-  /** Stores where a waiting partition begins. A later coordinator would find a later end. */
-  #defer(log: string, cursor: number, { outputLog, takesReplays }: MemberReport, record: StoredGroup): void {
+  /** Stores where a waiting log begins. A later coordinator would find a later end. */
+  #defer(log: string, cursor: number, { outputLog, takesReplays, delayMs }: MemberReport, record: StoredGroup): void {
     if (!this.#cursors.all.has(log)) {
-      this.#cursors.change(log, { ...firstCursor(record), cursor, outputLog, takesReplays });
+      this.#cursors.change(log, { ...firstCursor(record), cursor, outputLog, takesReplays, delayMs });
     }
     this.#plan.isStale = true;
   }

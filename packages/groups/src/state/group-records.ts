@@ -39,6 +39,8 @@ export interface StoredGroup {
   readonly firstEpoch?: number | undefined;
   /** In which Kafka's clients have committed, oldest first: see `committed-topics.ts`. */
   readonly topics?: readonly string[] | undefined;
+  /** Names and patterns of the logs that no member gets. */
+  readonly paused?: readonly string[] | undefined;
 }
 
 /** What members of a group ask for. */
@@ -86,6 +88,8 @@ export interface StoredCursor extends StoredShare {
   readonly resetEpoch: number;
   /** The name of the log that the last owner writes its results to. */
   readonly outputLog?: string | undefined;
+  /** How long after its append a record is due for the last owner. */
+  readonly delayMs?: number | undefined;
   /**
    * After a restore, by partition of the output: the offset up to which it has its results. If they
    * name their count, the key is `<partition>/<count>`.
@@ -116,6 +120,7 @@ export interface StoredProgress {
   readonly front: number;
   readonly waiting: number;
   readonly counts?: number[] | undefined;
+  readonly isFull?: boolean | undefined;
 }
 
 /** An unfinished record, and the hash of its lane. */
@@ -260,6 +265,7 @@ const groupRecord = z.looseObject({
   kafkaUsedMs: z.number().optional(),
   firstEpoch: z.number().optional(),
   topics: z.array(z.string()).optional(),
+  paused: z.array(z.string()).optional(),
 });
 const crashesRecord = z.looseObject({
   losses: z.number(),
@@ -274,6 +280,7 @@ const progressRecord = z.looseObject({
   front: z.number(),
   waiting: z.number(),
   counts: z.array(z.number()).optional(),
+  isFull: z.boolean().optional(),
 });
 const jobRecord = z.looseObject({ offset: z.number(), lane: z.number() });
 const noteRecord = jobRecord.extend({
@@ -302,6 +309,7 @@ const cursorRecord = keysRecord.extend({
   skippedBefore: z.number().default(0),
   resetEpoch: z.number().default(0),
   outputLog: z.string().optional(),
+  delayMs: z.number().optional(),
   restoredResults: z.record(z.string(), z.number()).optional(),
   unfinishedOffset: z.number().optional(),
   takesReplays: z.boolean().optional(),

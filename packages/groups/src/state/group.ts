@@ -44,7 +44,7 @@ export interface GroupInit extends Pick<Group, 'name' | 'record' | 'createRevisi
  * In each round, the coordinator calls `hear` with the requests of members, then `settle`, and
  * stores the result of `takeChanges`. This class keeps the members and their leases.
  * `MemberReports` applies their requests to the cursors, `Plan` decides which member should have
- * which log, and `Grants` gives it the log, unless `AncestorWaits` holds that back.
+ * which log, and `Grants` gives it the log, unless a pause or `AncestorWaits` holds that back.
  *
  * A log moves in two steps. The plan names its next owner, and the present one learns that it must
  * give up the log. The next owner gets it when it was released, or when the present owner has
@@ -91,11 +91,11 @@ export class Group {
     this.kafka = new KafkaMembers(roster, logs, nowMs);
     this.createRevision = createRevision;
     const [members, cursors] = [this.#members, new Cursors(stored)];
-    const plan = new Plan({ members, cursors: cursors.all, mustWait: (log) => this.#ancestors.mustWait(log) });
+    const plan = new Plan({ members, cursors: cursors.all, mustWait: this.#mustWait });
     this.#cursors = cursors;
     this.#plan = plan;
     this.#ancestors = new AncestorWaits({ logs, members, cursors: cursors.all, plan });
-    this.#grants = new Grants({ members, cursors, plan, ancestors: this.#ancestors });
+    this.#grants = new Grants({ members, cursors, plan, mustWait: this.#mustWait });
     this.#reports = new MemberReports({ cursors, plan, grants: this.#grants });
     for (const [log, cursor] of stored.cursors) {
       for (const { owner } of sharesOf(cursor)) if (owner !== '') this.#member(owner, nowMs).logs.add(log);
@@ -136,7 +136,7 @@ export class Group {
     this.kafka.settle(nowMs);
     this.#endingMs = Number.POSITIVE_INFINITY;
     for (const member of this.#members.values()) this.#checkLease(member, nowMs);
-    if (this.#plan.isStale || this.#plan.deferred.some((log) => !this.#ancestors.mustWait(log))) this.#makePlan(nowMs);
+    if (this.#plan.isStale || this.#plan.deferred.some((log) => !this.#mustWait(log))) this.#makePlan(nowMs);
     this.#unreadAncestors = this.#ancestors.findUnread();
     this.#fillVacancies(nowMs);
   }
@@ -281,6 +281,17 @@ export class Group {
     this.#preventExpiry();
   }
 
+  /** Replaces the names and patterns of the logs that no member gets. */
+  setPaused(patterns: readonly string[]): void {
+    this.record = { ...this.record, paused: patterns.length === 0 ? undefined : patterns };
+    this.#plan.isStale = true;
+  }
+
+  isPaused(log: string): boolean {
+    const { paused } = this.record;
+    return paused !== undefined && this.#logs.matches(log, paused);
+  }
+
   /** Whether the cursor in a log may have been reset after a revision. */
   isResetSince(log: string, revision: bigint): boolean {
     return this.#cursors.resetRevisionOf(log) > revision;
@@ -391,6 +402,8 @@ export class Group {
     if (this.#members.size > 0) this.#plan.isStale = true;
     this.#members.clear();
   }
+
+  readonly #mustWait = (log: string): boolean => this.isPaused(log) || this.#ancestors.mustWait(log);
 
   /** A group that is used by more than Kafka clients never expires. */
   #preventExpiry(): void {

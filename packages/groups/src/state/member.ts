@@ -48,6 +48,7 @@ export interface MemberReport {
   /** The member stops: it gives its logs up, and gets no others. */
   readonly isLeaving: boolean;
   readonly outputLog?: string | undefined;
+  readonly delayMs?: number | undefined;
   readonly takesReplays?: boolean | undefined;
   readonly progressFormat?: string | undefined;
   readonly takesNotes?: boolean | undefined;

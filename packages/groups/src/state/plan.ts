@@ -8,7 +8,7 @@ import { formTeams, type Team } from './teams.js';
 export interface PlanComponents {
   readonly members: ReadonlyMap<string, Member>;
   readonly cursors: ReadonlyMap<string, StoredCursor>;
-  /** Whether a partition waits for earlier records of its keys. It may use `wanted`. */
+  /** Whether a log is paused, or waits for earlier records of its keys. It may use `wanted`. */
   readonly mustWait: (log: string) => boolean;
 }
 
@@ -25,7 +25,7 @@ export class Plan {
   isStale = true;
   /** The logs that members read. */
   wanted: ReadonlySet<string> = new Set();
-  /** Those that wait for ancestors. They are no work yet, so the plan leaves them out. */
+  /** Those that must wait. They are no work yet, so the plan leaves them out. */
   deferred: readonly string[] = [];
   vacancies: Set<Vacancy> = new Set();
   /** Whether no member keeps an order of records. */

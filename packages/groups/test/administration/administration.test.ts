@@ -97,7 +97,7 @@ it('names all members that share a log, and merges their reports', async () => {
   const members = [1, 2].map(() => groups.member({ progressFormat: 'key/1', takesNotes: true, sharesKeys: true }));
   for (const member of [...members, ...members, ...members]) await member.sync();
   const statuses = [
-    { lastFailure: { timeMs: 9n }, slowHandler: { runningMs: 1n }, wait: { reason: 'outage' } },
+    { lastFailure: { timeMs: 9n }, slowHandler: { runningMs: 1n }, wait: { reason: 'unfinished' } },
     { lastFailure: { timeMs: 1n }, slowHandler: { runningMs: 9n }, wait: { reason: 'retry', untilMs: 5n } },
   ];
   for (const [at, { request, held }] of members.entries()) {

@@ -1,4 +1,4 @@
-import type { groupsV1 } from '@commitlog/api/client';
+import { failingAttemptsMin, type groupsV1, type LaneKind } from '@commitlog/api/client';
 import {
   batchBytesMaxLargest,
   deadLetterHeaders,
@@ -13,11 +13,11 @@ import { Backoff, backoffMs } from '@commitlog/runtime';
 import { CommitlogError } from '../../errors.js';
 import { isFinal, unencodable } from '../../failures.js';
 import type { FailedRecord } from '../../public/consumer.js';
+import type { BatchPlace } from '../../public/record.js';
 import { verdictOf } from '../../public/verdicts.js';
 import { describeThrown } from '../../thrown.js';
 import type { ConsumerEvents } from '../consumer-events.js';
 import type { KeptJobs } from '../membership/kept-jobs.js';
-import type { Processor } from '../processor.js';
 import type { LogStatus } from '../progress/log-status.js';
 import type { Retries } from '../progress/retries.js';
 import type { GroupWorld } from '../world.js';
@@ -32,8 +32,8 @@ export interface AttemptsWorker {
   readonly isStopping: boolean;
   readonly kept: KeptJobs | undefined;
   readonly letters: LettersAhead;
-  readonly processor: Pick<Processor, 'firstAttemptFailed'>;
   readonly retries: Retries;
+  readonly saves: { readonly isStored: boolean };
   readonly status: LogStatus;
   mayWriteLetter(): Promise<boolean>;
   originOf(offset: number): number;
@@ -41,11 +41,20 @@ export interface AttemptsWorker {
   touch(): void;
 }
 
+/** As `WorkerSettings.retry`, in ms. */
+export interface RetryWaits {
+  readonly first: number;
+  readonly max: number;
+  /** Default: the wait doubles. */
+  readonly list?: readonly number[];
+}
+
 export interface AttemptsInit {
   readonly group: string;
   readonly memberId: string;
-  readonly maxAttempts: number;
-  readonly retryMs: { readonly first: number; readonly max: number };
+  readonly by: LaneKind;
+  readonly maxAttempts: number | undefined;
+  readonly retryMs: RetryWaits;
   /** `undefined`: `<log>.dead`. `false`: none, the consumer stops instead. */
   readonly deadLetterLog: string | false | undefined;
 }
@@ -57,14 +66,29 @@ export interface AttemptsComponents {
   readonly fail: (error: CommitlogError) => void;
 }
 
-/** A call of a handler that has thrown, or was interrupted. */
-export interface Failure {
-  /** Of the handler's first record. */
-  readonly offset: number;
+/** A record, and its batch. */
+export interface PlacedRecord {
+  readonly view: RecordView;
+  readonly place: Pick<BatchPlace, 'timeMs'>;
+}
+
+/** An attempt that has failed, or was interrupted. A call with many records names its first one. */
+export interface Failure extends PlacedRecord {
   readonly error: unknown;
   /** The signal that the handler had. */
   readonly signal: AbortSignal;
+  /** Whether the call had further records, any of which may be the cause. Default: false. */
+  readonly isShared?: boolean;
 }
+
+/** The count of attempts stays at this number, because progress has only 21 bits for it. */
+export const attemptsMax = 1_000_000;
+/** For a record that no other one waits for. The default waits add up to 5 to 11 minutes. */
+const unorderedAttempts = 20;
+/** The waits after a `retryLater` whose time has come already. */
+const hurriedMs = { first: 100, max: 60_000 };
+/** The longest wait of a record that has used up half of its retention. */
+const overdueWaitMs = 60_000;
 
 /** Maximum length of an error in a dead letter, in characters. */
 const errorCharactersMax = 1000;
@@ -85,9 +109,31 @@ export class Attempts {
     this.#with = components;
   }
 
-  /** Number of deaths that make a record a dead letter. A single one may have any cause. */
+  /** Number of deaths after which a record no longer runs. A single one may have any cause. */
   get deathsMax(): number {
-    return Math.max(2, this.#init.maxAttempts);
+    const { maxAttempts = Number.POSITIVE_INFINITY } = this.#init;
+    return Number.isFinite(maxAttempts) ? Math.max(2, maxAttempts) : failingAttemptsMin;
+  }
+
+  /**
+   * No error shows whether the record or a database is at fault. So by default, a record that must
+   * stay in order is never skipped. A replayed letter is out of order already.
+   */
+  maxFor({ assigned }: AttemptsWorker, { key }: RecordView): number {
+    const { by, maxAttempts } = this.#init;
+    const isOrdered = by === 'key-or-record' ? key !== undefined : by !== 'record';
+    const waits = isOrdered && this.writesDeadLetters && assigned.replay === undefined;
+    return maxAttempts ?? (waits ? Number.POSITIVE_INFINITY : unorderedAttempts);
+  }
+
+  /**
+   * How much longer a record with unlimited attempts may fail: until half of its retention has
+   * passed. Otherwise retention would remove it in silence, and all records behind it.
+   */
+  patienceMsFor(worker: AttemptsWorker, { view, place }: PlacedRecord): number {
+    const { retentionMs } = worker.assigned;
+    if (retentionMs === undefined || Number.isFinite(this.maxFor(worker, view))) return Number.POSITIVE_INFINITY;
+    return place.timeMs + Number(retentionMs) / 2 - this.#with.world.clock.wallMs();
   }
 
   get writesDeadLetters(): boolean {
@@ -107,16 +153,21 @@ export class Attempts {
    *
    * @returns the failure if it was the last attempt
    */
-  failed(worker: AttemptsWorker, { offset, error, signal }: Failure): FailedRecord | undefined {
+  failed(worker: AttemptsWorker, failure: Failure): FailedRecord | undefined {
+    const { view, error, signal } = failure;
+    const { offset } = view;
     const { world, events } = this.#with;
     const { retries } = worker;
     const { log } = worker.assigned;
     const before = retries.get(offset);
     const earlier = before?.attempts ?? 0;
-    const verdict = verdictOf(error);
+    // The error of a codec is wrapped.
+    const verdict = verdictOf(error) ?? (error instanceof CommitlogError ? verdictOf(error.cause) : undefined);
     if (typeof verdict === 'object') {
       const delayMs = 'atMs' in verdict ? verdict.atMs - world.clock.wallMs() : verdict.afterMs;
-      retries.set(offset, { attempts: earlier, isPostponed: true }, Math.max(1, delayMs));
+      const hurried = delayMs > 0 ? 0 : 1 + (before?.hurried ?? 0);
+      const waitMs = hurried === 0 ? Math.max(1, delayMs) : backoffMs(hurried - 1, hurriedMs);
+      retries.set(offset, { attempts: earlier, isPostponed: true, hurried }, waitMs);
       events.delayed(worker.assigned, 'retryLater', delayMs);
       return undefined;
     }
@@ -126,13 +177,27 @@ export class Attempts {
       retries.set(offset, { attempts: earlier, isPostponed: false }, 0);
       return undefined;
     }
-    const attempts = earlier + 1;
-    if (attempts === 1 && verdict === undefined) worker.processor.firstAttemptFailed?.();
-    if (verdict === 'give up' || attempts >= this.#init.maxAttempts) return { log, offset, error, attempts };
-    const delayMs = this.#delayMsAfter(attempts);
+    const attempts = Math.min(earlier + 1, attemptsMax);
+    if (verdict === 'give up' || attempts >= this.#lastAttemptOf(worker, failure))
+      return { log, offset, error, attempts };
+    const leftMs = this.patienceMsFor(worker, failure);
+    // An old backlog gets ten attempts too, or a short outage would turn it into dead letters.
+    if (leftMs <= 0 && attempts >= failingAttemptsMin) return { log, offset, error, attempts };
+    const delayMs = Math.min(this.#delayMsAfter(attempts), Math.max(leftMs, overdueWaitMs));
     retries.set(offset, { attempts, isPostponed: false }, delayMs);
     this.reportRetry(worker, { log, offset, error, attempts }, delayMs);
+    if (attempts >= failingAttemptsMin) this.reportFailing(worker, { log, offset, error, attempts });
     return undefined;
+  }
+
+  /** A call with many records is split early, to find the one that fails. */
+  #lastAttemptOf(worker: AttemptsWorker, { view, isShared }: Failure): number {
+    return Math.min(this.maxFor(worker, view), isShared ? failingAttemptsMin : Number.POSITIVE_INFINITY);
+  }
+
+  /** Says how to get past a record that keeps failing. */
+  reportFailing({ assigned, saves }: AttemptsWorker, failed: FailedRecord): void {
+    if (assigned.replay === undefined) this.#with.events.failing(failed, this.#init.group, saves.isStored);
   }
 
   /** Tells the program and `group describe` of a failure after which the record runs again. */
@@ -144,7 +209,8 @@ export class Attempts {
 
   /** Doubles with each attempt. Jitter takes off up to half, but never goes below `first`. */
   #delayMsAfter(attempts: number): number {
-    const { first, max } = this.#init.retryMs;
+    const { first, max, list } = this.#init.retryMs;
+    if (list !== undefined) return list[attempts - 1] ?? list.at(-1)!;
     const longestMs = backoffMs(attempts - 1, { first, max });
     const shortestMs = Math.max(first, longestMs / 2);
     return shortestMs + ((longestMs - shortestMs) * this.#with.world.random.uint32()) / 2 ** 32;

@@ -1,13 +1,14 @@
 import type { groupsV1 } from '@commitlog/api/client';
 import type { RecordView } from '@commitlog/record';
 import type { Timer } from '@commitlog/runtime';
+import type { FailedRecord } from '../../public/consumer.js';
 import { wantedOf } from '../../read/log-reading.js';
 import type { StoredBatch } from '../../read/stream.js';
 import type { GatedLog, HandlerGate } from '../handlers/handler-gate.js';
 import type { LogWork } from '../membership/member.js';
 import type { Processor } from '../processor.js';
 import type { GroupWorld } from '../world.js';
-import type { Attempts, AttemptsWorker } from './attempts.js';
+import type { Attempts, AttemptsWorker, PlacedRecord } from './attempts.js';
 
 /** What the search needs of its `LogWorker`. */
 interface RecoveringWorker extends AttemptsWorker, GatedLog {
@@ -17,6 +18,7 @@ interface RecoveringWorker extends AttemptsWorker, GatedLog {
   changed(): Promise<void>;
   opened(): Promise<boolean>;
   processed(offset: number): void;
+  waitWhile(leftMs: () => number): Promise<void>;
 }
 
 /** How many records are suspected of ending a process, and after how many their owner saves. */
@@ -55,6 +57,8 @@ const patienceMsPerLoss = 5000;
 const withdrawalMsMax = 5000;
 /** Maximum random delay before an attempt, in ms. Other logs get their turn, in varying order. */
 const turnMsMax = 20;
+/** How long a held record waits. No operator can retry one that `group jobs` does not list. */
+const heldMs = { listed: 3650 * 86_400_000, unlisted: 60_000 } as const;
 
 /**
  * Processes a log whose last owners were lost, and finds the record that has ended their processes,
@@ -107,21 +111,47 @@ export class CrashRecovery {
     return deaths !== undefined && Number(deaths.offset) === offset ? deaths.count : 0;
   }
 
-  /** Whether a record has ended too many processes to run again. */
-  isFatal(offset: number): boolean {
-    return this.deathsAt(offset) >= this.#with.attempts.deathsMax;
+  /** Whether a record has ended too many processes, and may not wait for an operator either. */
+  isFatal(record: PlacedRecord): boolean {
+    const [worker, { attempts }] = [this.#worker, this.#with];
+    if (this.deathsAt(record.view.offset) < attempts.deathsMax) return false;
+    return Number.isFinite(attempts.maxFor(worker, record.view)) || attempts.patienceMsFor(worker, record) <= 0;
+  }
+
+  /**
+   * Postpones a record that has ended too many processes, and must not be skipped. Its attempts
+   * then equal its deaths, which lets it run after `group retry`.
+   *
+   * @returns whether it now waits
+   */
+  hold(record: PlacedRecord): boolean {
+    const worker = this.#worker;
+    const { attempts } = this.#with;
+    const failed = this.#failureAt(record.view.offset);
+    const wasHeld = worker.retries.get(failed.offset)?.attempts === failed.attempts;
+    if (failed.attempts < attempts.deathsMax || wasHeld || this.isFatal(record)) return false;
+    const delayMs = Math.min(
+      attempts.patienceMsFor(worker, record),
+      heldMs[worker.saves.isStored ? 'listed' : 'unlisted'],
+    );
+    worker.retries.set(failed.offset, { attempts: failed.attempts, isPostponed: true }, delayMs);
+    worker.status.failed(failed, { retryOffset: failed.offset });
+    attempts.reportFailing(worker, failed);
+    return true;
+  }
+
+  #failureAt(offset: number): FailedRecord {
+    const deaths = this.deathsAt(offset);
+    const error = new Error(`the process ended or stopped responding ${deaths} times while it handled this record`);
+    return { log: this.#worker.assigned.log, offset, error, attempts: deaths };
   }
 
   /** As `Attempts.giveUp`, for a record that {@link isFatal}. */
   async giveUp(view: RecordView): Promise<boolean> {
-    const worker = this.#worker;
     const { attempts } = this.#with;
-    const deaths = this.deathsAt(view.offset);
     // Without dead letters the consumer stops. A corrected program must get the record again.
     if (!attempts.writesDeadLetters) this.#isOver = true;
-    const error = new Error(`the process ended or stopped responding ${deaths} times while it handled this record`);
-    const failed = { log: worker.assigned.log, offset: view.offset, error, attempts: deaths };
-    return await attempts.giveUp(worker, view, failed);
+    return await attempts.giveUp(this.#worker, view, this.#failureAt(view.offset));
   }
 
   /** Runs the handler of a suspected record while no other handler of the process runs. */
@@ -244,8 +274,9 @@ export class CrashRecovery {
     // An empty part waits until the processor can start a handler, as when a loop is busy.
     // A death during that wait must not count against the record.
     await processor.process({ ...part, nextOffset: part.firstOffset });
+    if (this.hold({ view, place: part })) await worker.waitWhile(() => worker.retries.waitMs(view.offset));
     if (worker.isStopping) return;
-    if (this.isFatal(view.offset)) {
+    if (this.isFatal({ view, place: part })) {
       const isGivenUp = await this.giveUp(view);
       if (isGivenUp) processor.results?.gaveUp(view.offset);
       // A loop may not have acknowledged the records before it.

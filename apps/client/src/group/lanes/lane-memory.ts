@@ -82,10 +82,11 @@ export class LaneMemory {
   makeRoom(lanes: readonly Lane[]): void {
     if (this.fillOf('lagging') <= 1) return;
     const lagging = lanes.filter(({ isLagging }) => isLagging);
-    const delayed = lagging.filter(({ state }) => state === 'delayed');
+    const isResting = ({ state, isPaced }: Lane): boolean => state === 'delayed' && !isPaced;
+    const delayed = lagging.filter(isResting);
     const quarterBytes = this.#memories.lagging.shareBytes / 4;
     for (const lane of lagging) {
-      if (lane.state === 'delayed') this.drop(lane, Math.min(1, countWithin(lane, quarterBytes / delayed.length)));
+      if (isResting(lane)) this.drop(lane, Math.min(1, countWithin(lane, quarterBytes / delayed.length)));
       else this.drop(lane, Math.max(1, countWithin(lane, quarterBytes / (lagging.length - delayed.length))));
     }
   }

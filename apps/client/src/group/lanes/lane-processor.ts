@@ -7,12 +7,12 @@ import { Changes } from '../../waiting/changes.js';
 import type { CrashRecovery } from '../dead-letters/crash-recovery.js';
 import type { LettersAhead } from '../dead-letters/letters-ahead.js';
 import type { KeptJobs } from '../membership/kept-jobs.js';
-import { Outage } from '../outage.js';
 import type { LaneHooks, Processor } from '../processor.js';
 import type { JobNotes } from '../progress/job-notes.js';
 import type { LogCursor } from '../reading/log-cursor.js';
 import type { ReadAhead, ReadAheadComponents } from '../reading/read-ahead.js';
 import type { AttemptOutcome, RecordAttempt } from '../record-attempt.js';
+import type { KeyRate } from './key-rate.js';
 import type { Lane } from './lane.js';
 import { LaneSearch, type SearchingWorker } from './lane-search.js';
 import { type LaneSettings, Lanes, type LanesComponents } from './lanes.js';
@@ -33,10 +33,11 @@ interface LaneWorker extends SearchingWorker {
   processed(offset: number): void;
 }
 
-export interface LaneProcessorComponents extends Pick<LanesComponents, 'clock' | 'memories'> {
+export interface LaneProcessorComponents extends Pick<LanesComponents, 'clock' | 'memories' | 'total'> {
   readonly attempt: RecordAttempt;
-  /** This many records have failed in a row, so the log slows down. */
-  readonly onOutage: (failures: number) => void;
+  readonly rate: KeyRate | undefined;
+  /** The log waits, because this many lanes do. It is called with each report. */
+  readonly onFull: (waiting: number) => void;
   readonly onDefect: (error: unknown) => void;
 }
 
@@ -60,7 +61,6 @@ export class LaneProcessor implements Processor, LaneHooks {
   readonly #with: LaneProcessorComponents;
   /** The input is used up, or the worker stops. */
   readonly #changes = new Changes();
-  readonly #outage: Outage;
   #lanes: Lanes;
   #secondRead: SecondRead;
   #search: LaneSearch | undefined;
@@ -76,12 +76,6 @@ export class LaneProcessor implements Processor, LaneHooks {
     this.#settings = settings;
     this.#worker = worker;
     this.#with = components;
-    const { unfinished = settings.running } = settings;
-    this.#outage = new Outage(unfinished, {
-      clock: components.clock,
-      onOngoing: components.onOutage,
-      onDue: this.#advance,
-    });
     [this.#lanes, this.#secondRead] = this.#newLanes();
     const { saves } = worker;
     if (saves.restored !== undefined) this.#lanes.restore(saves.restored, worker.cursor);
@@ -90,19 +84,26 @@ export class LaneProcessor implements Processor, LaneHooks {
   }
 
   progress(): Progress | undefined {
-    return this.#lanes.progress;
+    const { progress } = this.#lanes;
+    const waiting = this.#worker.retries.size;
+    // Running lanes end by themselves.
+    if (waiting <= this.#running || !this.#isFull) return progress;
+    this.#with.onFull(waiting);
+    return progress && { ...progress, isFull: true };
   }
 
   obstacle(): WaitReason | undefined {
+    const { ready, all } = this.#lanes;
     if (this.#running === this.#settings.running) return undefined;
-    if (this.#outage.isPausing) return 'outage';
-    if (this.#lanes.ready.length > 0) return this.#awaitsSave ? 'unsaved-progress' : undefined;
-    if (this.#input?.next !== undefined && this.#lanes.isFull) return 'unfinished';
-    return this.#running === 0 && this.#lanes.all.some(({ isBlocked }) => isBlocked) ? 'handover' : undefined;
+    if (ready.length > 0) return this.#awaitsSave ? 'unsaved-progress' : undefined;
+    if (this.#isFull) return 'unfinished';
+    if (this.#running > 0) return undefined;
+    if (all.some(({ isBlocked }) => isBlocked)) return 'handover';
+    return all.some(({ isPaced }) => isPaced) ? 'rate' : undefined;
   }
 
-  firstAttemptFailed(): void {
-    this.#outage.failed();
+  get #isFull(): boolean {
+    return this.#input?.next !== undefined && this.#lanes.isFullFor(this.#input.next);
   }
 
   endSearch(): boolean {
@@ -180,7 +181,6 @@ export class LaneProcessor implements Processor, LaneHooks {
   #freeze(): void {
     this.#secondRead.close();
     this.#lanes.close();
-    this.#outage.end();
   }
 
   #newSearch(): LaneSearch | undefined {
@@ -189,11 +189,11 @@ export class LaneProcessor implements Processor, LaneHooks {
   }
 
   #newLanes(): [Lanes, SecondRead] {
-    const { clock, memories } = this.#with;
+    const { clock, memories, total } = this.#with;
     const worker = this.#worker;
     const { retries, assigned } = worker;
     const { slots = allSlots } = assigned;
-    const lanes = new Lanes(this.#settings, { clock, retries, memories, slots, onDue: this.#advance });
+    const lanes = new Lanes(this.#settings, { clock, retries, memories, total, slots, onDue: this.#advance });
     const secondRead = new SecondRead({
       clock,
       lanes,
@@ -235,7 +235,6 @@ export class LaneProcessor implements Processor, LaneHooks {
     const { ready } = this.#lanes;
     const free = this.#settings.running - this.#running;
     if (free === 0 || this.#search?.isBusy) return false;
-    if (this.#outage.isPausing) return this.#startRetry();
     if (ready.length === 0) return this.#takeInput();
     if (this.#search?.isNarrow) return (!this.#lanes.hasReady(free) && this.#takeInput()) || this.#startInTurn();
     if (!ready[0]!.isFailing) return this.#start(ready[0]!);
@@ -245,11 +244,6 @@ export class LaneProcessor implements Processor, LaneHooks {
     }
     // The lane whose turn it is may be too far from the cursor.
     return this.#start(longestReadyOf(ready)) || (!this.#search?.isBusy && this.#start(ready[0]!));
-  }
-
-  #startRetry(): boolean {
-    const lane = this.#lanes.ready.find(({ hasRetry }) => hasRetry);
-    return lane !== undefined && this.#start(lane);
   }
 
   #startInTurn(): boolean {
@@ -276,12 +270,19 @@ export class LaneProcessor implements Processor, LaneHooks {
       this.#lanes.block(lane);
       return true;
     }
+    const { log } = this.#worker.assigned;
+    const rate = isKeyLane(this.#settings.by, lane.hash) ? this.#with.rate : undefined;
+    const waitMs = rate?.waitMs(log, lane.hash) ?? 0;
+    if (waitMs > 0) {
+      this.#lanes.pace(lane, waitMs);
+      return true;
+    }
     // After a join of shares, a lane may be too far ahead of the main read.
     if (!this.#mayStart(lane)) return this.#awaitsSave && lane.offset >= this.#lanes.front && this.#takeInput();
     const { view, place } = lane.records.peek()!;
     const { attempt } = this.#with;
     this.#lanes.started(lane);
-    if (!lane.hasRetry) this.#outage.started();
+    rate?.started(log, lane.hash);
     this.#running += 1;
     if (lane.isFailing) this.#runningFailing += 1;
     this.#wasLastStartFailing = lane.isFailing;
@@ -324,7 +325,6 @@ export class LaneProcessor implements Processor, LaneHooks {
     const worker = this.#worker;
     this.#running -= 1;
     if (lane.isFailing) this.#runningFailing -= 1;
-    if (outcome === 'handled') this.#outage.end();
     if (worker.kept !== undefined) {
       if (outcome === 'handled') worker.kept.handled(lane.offset);
       else worker.kept.unfinished(lane.offset, worker.retries.get(lane.offset));

@@ -62,8 +62,8 @@ export class LaneSearch {
 
   get isOver(): boolean {
     const { cursor, saves } = this.#worker;
-    const isPending = ({ offset, state, isBlocked }: Lane): boolean =>
-      this.#suspects(offset) && (state !== 'delayed' || isBlocked || !saves.isStored);
+    const isPending = ({ offset, state, isBlocked, isPaced }: Lane): boolean =>
+      this.#suspects(offset) && (state !== 'delayed' || isBlocked || isPaced || !saves.isStored);
     return !this.#isBusy && !this.#suspects(Math.max(cursor, this.#lanes.front)) && !this.#lanes.all.some(isPending);
   }
 
@@ -126,8 +126,10 @@ export class LaneSearch {
 
   async #runAlone(lane: Lane, attempt: () => AttemptOutcome | Promise<AttemptOutcome>): Promise<AttemptOutcome> {
     const [worker, recovery] = [this.#worker, this.#recovery];
-    const { view } = lane.records.peek()!;
-    if (recovery.isFatal(view.offset)) return (await recovery.giveUp(view)) ? 'dead letter' : 'unfinished';
+    const record = lane.records.peek()!;
+    const { view } = record;
+    if (recovery.hold(record)) return 'unfinished';
+    if (recovery.isFatal(record)) return (await recovery.giveUp(view)) ? 'dead letter' : 'unfinished';
     return await recovery.runAlone(view.offset, async () => {
       while (!worker.isOpen) if (!(await worker.opened())) return 'unfinished';
       return await attempt();

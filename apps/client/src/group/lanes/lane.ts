@@ -20,6 +20,8 @@ export class Lane {
   timer: Timer | undefined;
   /** Whether it is delayed until another worker's job in this lane has ended. */
   isBlocked = false;
+  /** Whether it is delayed by the rate of its key. It then needs its next records soon. */
+  isPaced = false;
   /** Its first unfinished records. */
   readonly records: Queue<WaitingRecord> = new Queue();
   /** The range of the log with its further records, which are not in memory, and their number. */
@@ -33,7 +35,7 @@ export class Lane {
   }
 }
 
-/** Lanes in the order of their offsets. There are so few that an array is fast enough. */
+/** Lanes in the order of their offsets. Most changes are near the end, so an array is fast. */
 export class SortedLanes {
   readonly all: Lane[] = [];
 

@@ -4,7 +4,6 @@ import {
   isKeyLane,
   type LaneKind,
   laneHashOf,
-  lanesMax,
   type Progress,
   type Retry,
   slotOf,
@@ -17,6 +16,7 @@ import type { StoredBatch } from '../../read/stream.js';
 import type { Retries } from '../progress/retries.js';
 import type { AttemptOutcome } from '../record-attempt.js';
 import { Lane, SortedLanes } from './lane.js';
+import { LaneLimit, type LaneTotal } from './lane-limit.js';
 import { type LaneMemories, LaneMemory } from './lane-memory.js';
 import { WaitingRecord } from './waiting-record.js';
 
@@ -24,15 +24,18 @@ import { WaitingRecord } from './waiting-record.js';
 export interface LaneSettings {
   readonly by: Exclude<LaneKind, 'log'>;
   readonly running: number;
-  /** `undefined`: {@link lanesMax}. */
+  /** `undefined`: the limits of `lane-limit.ts`. */
   readonly unfinished: number | undefined;
   readonly isShared: boolean;
+  /** Time between two starts of a key. Default: none. */
+  readonly startIntervalMs?: number;
 }
 
 export interface LanesComponents {
   readonly clock: Clock;
   readonly retries: Retries;
   readonly memories: LaneMemories;
+  readonly total: LaneTotal;
   /** The member's share. The records of other slots are dropped. */
   readonly slots: number;
   /** A delay has ended. */
@@ -51,6 +54,7 @@ export class Lanes {
   readonly #settings: LaneSettings;
   readonly #with: LanesComponents;
   readonly #memory: LaneMemory;
+  readonly #limit: LaneLimit;
   readonly #byHash = new Map<number, Lane>();
   readonly #sorted = new SortedLanes();
   readonly #ready = new SortedLanes();
@@ -62,6 +66,7 @@ export class Lanes {
     this.#settings = settings;
     this.#with = components;
     this.#memory = new LaneMemory(components.memories);
+    this.#limit = new LaneLimit(settings.by, settings.unfinished, components.total);
   }
 
   /** In the order of their offsets, as {@link ready}. */
@@ -135,7 +140,7 @@ export class Lanes {
   #addTo(hash: number, view: RecordView, place: BatchPlace): boolean {
     const lane = this.#byHash.get(hash);
     if (lane === undefined) {
-      if (this.isFull) return false;
+      if (!this.#limit.admits(hash)) return false;
       const opened = this.#open(hash, view.offset);
       this.#memory.push(opened, this.#recordOf(view, place));
       this.#schedule(opened);
@@ -160,6 +165,14 @@ export class Lanes {
     this.#memory.copyFirst(lane);
     this.#enter(lane, 'delayed');
     lane.isBlocked = true;
+  }
+
+  /** A ready lane waits for the rate of its key. */
+  pace(lane: Lane, waitMs: number): void {
+    this.#memory.setLagging(lane);
+    this.#memory.copyFirst(lane);
+    this.#delay(lane, waitMs);
+    lane.isPaced = true;
   }
 
   /** @returns whether the lane has waited for this */
@@ -197,8 +210,13 @@ export class Lanes {
 
   /** The lanes that can run, and whose missing records begin in a range. */
   missingIn(firstOffset: number, nextOffset: number): readonly Lane[] {
-    return this.all.filter(({ state, missing }) => {
-      return state !== 'delayed' && missing && missing.firstOffset >= firstOffset && missing.firstOffset < nextOffset;
+    return this.all.filter(({ state, isPaced, missing }) => {
+      return (
+        (state !== 'delayed' || isPaced) &&
+        missing &&
+        missing.firstOffset >= firstOffset &&
+        missing.firstOffset < nextOffset
+      );
     });
   }
 
@@ -238,15 +256,17 @@ export class Lanes {
   /** Frees records and timers. The progress stays as it is. */
   close(): void {
     this.#isClosed = true;
+    this.#limit.close();
     for (const lane of this.all) {
       lane.timer?.cancel();
       this.#memory.drop(lane, 0);
     }
   }
 
-  /** Whether the number of lanes is at its limit. */
-  get isFull(): boolean {
-    return this.all.length >= (this.#settings.unfinished ?? lanesMax);
+  /** Whether a record needs a lane, and the limit allows no further one. */
+  isFullFor(view: RecordView): boolean {
+    const hash = laneHashOf(this.#settings.by, view);
+    return !this.#byHash.has(hash) && !this.#limit.admits(hash);
   }
 
   get #hasMemory(): boolean {
@@ -273,6 +293,7 @@ export class Lanes {
   #open(hash: number, offset: number): Lane {
     const lane = new Lane(hash, offset);
     this.#byHash.set(hash, lane);
+    this.#limit.count(hash, 1);
     this.#sorted.add(lane);
     return lane;
   }
@@ -318,6 +339,7 @@ export class Lanes {
   #remove(lane: Lane): void {
     this.#leaveState(lane);
     this.#byHash.delete(lane.hash);
+    this.#limit.count(lane.hash, -1);
   }
 
   #enter(lane: Lane, state: Lane['state']): void {
@@ -333,5 +355,6 @@ export class Lanes {
     if (lane.state === 'empty') this.empty.delete(lane);
     if (lane.state === 'delayed') lane.timer?.cancel();
     lane.isBlocked = false;
+    lane.isPaced = false;
   }
 }

@@ -59,6 +59,8 @@ export interface MemberInit {
   readonly progressFormat?: string | undefined;
   /** Whether `begin` understands a share of a log. Default: false. */
   readonly sharesKeys?: boolean | undefined;
+  /** How long after its append a record is due. Default: 0. */
+  readonly delayMs?: number;
 }
 
 export interface MemberComponents {
@@ -198,6 +200,7 @@ export class Member implements SyncedMember {
       progressFormat: this.#init.progressFormat,
       takesNotes: this.#init.progressFormat !== undefined,
       sharesKeys: this.#sharesKeys,
+      delayMs: this.#init.delayMs ? BigInt(Math.ceil(this.#init.delayMs)) : undefined,
       ...this.#reportKept(),
       isLeaving: this.#isLeaving,
       host: this.#with.world.host,

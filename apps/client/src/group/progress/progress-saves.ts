@@ -208,8 +208,10 @@ export class ProgressSaves {
 
   #change(progress: Progress | undefined, format?: string): void {
     const { data = none, front = 0, waiting = 0, counts = [] } = (progress && encodeProgress(progress)) ?? {};
-    if (data.equals(this.#newest.data) && counts.join() === (this.#newest.counts ?? []).join()) return;
-    this.#newest = { sequence: this.#nextSequence, data, front: BigInt(front), waiting, counts, format };
+    const isFull = progress?.isFull || undefined;
+    const isSame = data.equals(this.#newest.data) && counts.join() === (this.#newest.counts ?? []).join();
+    if (isSame && isFull === this.#newest.isFull) return;
+    this.#newest = { sequence: this.#nextSequence, data, front: BigInt(front), waiting, counts, format, isFull };
   }
 
   #discard(): void {

@@ -4,12 +4,15 @@ import type { Clock } from '@commitlog/runtime';
 /** Timers of Node.js fire at once after a longer delay. */
 const timerMsMax = 2 ** 31 - 1;
 
+/** `hurried` counts the successive calls of `retryLater` without a wait. It is not saved. */
+type KnownRetry = Retry & { readonly hurried?: number | undefined };
+
 /** The attempts and delays of one log's unfinished records, by their offsets. */
 export class Retries {
   readonly #clock: Clock;
   readonly #delayMsMax: number;
   /** `dueMs` follows the monotonic clock, so a wrong wall clock matters only in a handover. */
-  readonly #all = new Map<number, Retry & { readonly dueMs: number }>();
+  readonly #all = new Map<number, KnownRetry & { readonly dueMs: number }>();
 
   /** @param delayMsMax `retry.max`, which a deployment may have lowered */
   constructor(clock: Clock, delayMsMax: number) {
@@ -26,13 +29,24 @@ export class Retries {
     return [...this.#all.keys()].sort((one, other) => one - other);
   }
 
-  get(offset: number): Retry | undefined {
+  get(offset: number): KnownRetry | undefined {
     return this.#all.get(offset);
   }
 
-  set(offset: number, { attempts, isPostponed, isSingle }: Omit<Retry, 'dueAtMs'>, delayMs: number): void {
+  set(
+    offset: number,
+    { attempts, isPostponed, isSingle, hurried }: Omit<KnownRetry, 'dueAtMs'>,
+    delayMs: number,
+  ): void {
     const dueAtMs = Math.ceil(this.#clock.wallMs() + delayMs);
-    this.#all.set(offset, { attempts, isPostponed, isSingle, dueAtMs, dueMs: this.#clock.monotonicMs() + delayMs });
+    this.#all.set(offset, {
+      attempts,
+      isPostponed,
+      isSingle,
+      hurried,
+      dueAtMs,
+      dueMs: this.#clock.monotonicMs() + delayMs,
+    });
   }
 
   /** Changes a known retry, but not its time. */

@@ -1,25 +1,23 @@
 /**
  * `transform` and `transact` write the results of consecutive records together, as a step. While
  * one step is written, the next collects results. If a step is refused because of its content, its
- * halves are written one after the other, until the record at fault is alone. That record becomes
- * a dead letter without a retry, because the handler has already had the later ones.
+ * halves are written one after the other, until the record at fault is alone. That counts as a
+ * failed attempt. The next one writes the same results, because the handler has had later records.
  */
-import type { WaitReason } from '@commitlog/api/client';
 import type { RecordInput, RecordView } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import { areNearInTime, sizeOf } from '../../append/batch-records.js';
 import { CommitlogError } from '../../errors.js';
+import type { FailedRecord } from '../../public/consumer.js';
 import type { LogRecord } from '../../public/record.js';
 import type { StoredBatch } from '../../read/stream.js';
 import { Changes } from '../../waiting/changes.js';
-import type { Attempts } from '../dead-letters/attempts.js';
-import { Outage } from '../outage.js';
+import type { Attempts, PlacedRecord } from '../dead-letters/attempts.js';
 import { type CallingWorker, type RecordHandler, recordAttemptOf, untilFinished } from '../record-attempt.js';
 import type { HandledRange } from './step-history.js';
 
 /** An input record, and what its handler has returned. */
-export interface Handled<R> {
-  readonly view: RecordView;
+export interface Handled<R> extends PlacedRecord {
   readonly results: readonly R[];
 }
 
@@ -47,14 +45,13 @@ export interface StepOutput<R> {
 
 /** What the steps need of their `LogWorker`. */
 export interface StepsWorker extends CallingWorker {
-  changed(): Promise<void>;
   processed(offset: number): void;
+  waitWhile(leftMs: () => number): Promise<void>;
 }
 
 export interface StepsComponents {
   readonly attempts: Attempts;
   readonly clock: Clock;
-  readonly onOutage: (log: string, failures: number) => void;
   /** Stops the consumer. */
   readonly fail: (error: CommitlogError) => void;
 }
@@ -81,11 +78,8 @@ export class Steps<R> {
   readonly #worker: StepsWorker;
   readonly #with: StepsComponents;
   readonly #changes = new Changes();
-  readonly #outage: Outage;
   #next: OpenStep<R> | undefined;
   #isWriting = false;
-  /** Whether results were refused since the last ones that were written. */
-  #isRefusing = false;
   /** Set when a step was given up, so that no later one may move the cursor. */
   #end: 'final' | 'until a seek' | undefined;
 
@@ -93,19 +87,10 @@ export class Steps<R> {
     this.#output = output;
     this.#worker = worker;
     this.#with = components;
-    this.#outage = new Outage(1, {
-      clock: components.clock,
-      onOngoing: (failures) => components.onOutage(worker.assigned.log, failures),
-      onDue: () => worker.touch(),
-    });
   }
 
   get isOver(): boolean {
     return this.#end !== undefined;
-  }
-
-  get obstacle(): WaitReason | undefined {
-    return this.#outage.isPausing ? 'outage' : undefined;
   }
 
   /** @returns `undefined` if the record is still to be processed */
@@ -118,10 +103,8 @@ export class Steps<R> {
     let results: readonly R[] | undefined;
     const onResult = (returned: readonly R[]): void => {
       results = returned;
-      if (!this.#isRefusing) this.#endOutage();
     };
     const finish = untilFinished(recordAttemptOf({ ...handler, onResult }, worker, this.#with.attempts), worker);
-    if (this.#outage.isPausing) await this.#afterPause();
     while (!worker.isOpen) if (!(await worker.opened())) return undefined;
     const outcome = await finish(view, batch);
     if (outcome === 'unfinished') return undefined;
@@ -129,7 +112,7 @@ export class Steps<R> {
   }
 
   /** @returns false if the results cannot be written */
-  async add(view: RecordView, results: readonly R[]): Promise<boolean> {
+  async add(view: RecordView, { timeMs }: StoredBatch, results: readonly R[]): Promise<boolean> {
     const { offset } = view;
     const { stepMax } = this.#output;
     const records = this.#output.recordsOf(results);
@@ -143,7 +126,7 @@ export class Steps<R> {
     if (this.isOver) return false;
     this.#next ??= emptyStepAt(offset);
     const step = this.#next;
-    if (results.length > 0) step.handled.push({ view, results });
+    if (results.length > 0) step.handled.push({ view, place: { timeMs }, results });
     step.firstRecord ??= records[0];
     step.records += records.length;
     step.bytes += bytes;
@@ -154,22 +137,12 @@ export class Steps<R> {
     return true;
   }
 
-  /** A record has failed. If many do so in a row, each delays the next. */
-  failed(): void {
-    this.#outage.failed();
-    this.#outage.started();
-  }
-
   async idle(): Promise<void> {
     while (this.#isWriting) await this.#changes.next();
   }
 
   sought(): void {
     if (this.#end === 'until a seek') this.#end = undefined;
-  }
-
-  close(): void {
-    this.#endOutage();
   }
 
   /** Never rejects. */
@@ -189,54 +162,44 @@ export class Steps<R> {
 
   async #write(step: Step<R>): Promise<void> {
     const { handled, nextOffset } = step;
-    const outcome = await this.#output.write(step);
-    if (outcome === 'unfinished') {
-      this.#end = 'final';
-    } else if (outcome === 'written') {
-      if (handled.length > 0) this.#endOutage();
-      this.#worker.processed(nextOffset);
-    } else if (handled.length > 1) {
-      for (const half of halvesOf(step)) if (!this.isOver) await this.#write(half);
-    } else if (await this.#giveUp(handled[0]!, outcome)) {
-      this.#worker.processed(nextOffset);
-    } else {
-      this.#end = 'until a seek';
-    }
+    const outcome = handled.length === 1 ? await this.#writeAlone(step) : await this.#output.write(step);
+    if (outcome === 'written') this.#worker.processed(nextOffset);
+    else if (outcome === 'unfinished') this.#end ??= 'final';
+    else for (const half of halvesOf(step)) if (!this.isOver) await this.#write(half);
   }
 
-  /** @returns false if the record is still to be processed */
-  async #giveUp(refused: Handled<R>, cause: CommitlogError): Promise<boolean> {
+  /** Repeats the step of one record until it is written, or until that is a dead letter. */
+  async #writeAlone(step: Step<R>): Promise<'written' | 'unfinished'> {
     const worker = this.#worker;
-    const { attempts, fail } = this.#with;
-    const { view } = refused;
+    const [handled] = step.handled as [Handled<R>];
+    const { offset } = handled.view;
     const { log } = worker.assigned;
-    const offset = worker.originOf(view.offset);
-    const message = `the results for offset ${offset} of ${log} were refused: ${cause.message}`;
-    const error = new CommitlogError(cause.code, message, { offset, cause });
-    if (!attempts.writesDeadLetters) {
-      fail(error);
-      return false;
+    for (;;) {
+      const cause = await this.#output.write(step);
+      if (typeof cause === 'string') return cause;
+      const origin = worker.originOf(offset);
+      const message = `the results for offset ${origin} of ${log} were refused: ${cause.message}`;
+      const error = new CommitlogError(cause.code, message, { offset: origin, cause });
+      const last = this.#with.attempts.failed(worker, { ...handled, error, signal: worker.contexts.signal });
+      if (last !== undefined && !this.#with.attempts.writesDeadLetters) this.#with.fail(error);
+      if (last !== undefined) return await this.#giveUp(handled, last);
+      await worker.waitWhile(() => worker.retries.waitMs(offset));
+      if (!(await worker.mayWriteLetter()) || worker.isStopping) return this.#leave();
+      const { error: skipped, attempts = 0 } = worker.notes.decisionOn(offset) ?? {};
+      if (skipped !== undefined) return await this.#giveUp(handled, { log, offset, error: skipped, attempts });
     }
-    this.#isRefusing = true;
-    if (!(await this.#afterPause())) return false;
-    this.failed();
-    const count = 1 + (worker.retries.get(view.offset)?.attempts ?? 0);
-    if (!(await attempts.giveUp(worker, view, { log, offset: view.offset, error, attempts: count }))) return false;
+  }
+
+  async #giveUp(refused: Handled<R>, last: FailedRecord): Promise<'written' | 'unfinished'> {
+    if (!(await this.#with.attempts.giveUp(this.#worker, refused.view, last))) return this.#leave();
     this.#output.gaveUp?.(refused);
-    return true;
+    return 'written';
   }
 
-  #endOutage(): void {
-    const { isPausing } = this.#outage;
-    this.#isRefusing = false;
-    this.#outage.end();
-    if (isPausing) this.#worker.touch();
-  }
-
-  /** @returns false if the worker stops during the pause */
-  async #afterPause(): Promise<boolean> {
-    while (this.#outage.isPausing && !this.#worker.isStopping) await this.#worker.changed();
-    return !this.#outage.isPausing;
+  /** The record is still to be processed. */
+  #leave(): 'unfinished' {
+    this.#end = 'until a seek';
+    return 'unfinished';
   }
 }
 

@@ -1,4 +1,3 @@
-import type { WaitReason } from '@commitlog/api/client';
 import { Backoff, sleep } from '@commitlog/runtime';
 import { CommitlogError } from '../../errors.js';
 import { invalid, isFinal, namesPartitions, refusesRecords } from '../../failures.js';
@@ -73,7 +72,7 @@ export class TransactProcessor<T> implements Processor {
     const { codec, handler } = this.#init;
     for (const view of wantedOf(batch)) {
       const parts = await this.#steps.resultsOf(view, batch, { decode: () => decode(view, batch, codec), handler });
-      if (parts === undefined || !(await this.#steps.add(view, parts === 'dead letter' ? [] : parts))) return;
+      if (parts === undefined || !(await this.#steps.add(view, batch, parts === 'dead letter' ? [] : parts))) return;
     }
   }
 
@@ -85,20 +84,8 @@ export class TransactProcessor<T> implements Processor {
     return this.#steps.idle();
   }
 
-  firstAttemptFailed(): void {
-    this.#steps.failed();
-  }
-
-  obstacle(): WaitReason | undefined {
-    return this.#steps.obstacle;
-  }
-
   sought(): void {
     this.#steps.sought();
-  }
-
-  close(): void {
-    this.#steps.close();
   }
 
   async #commit({ handled, nextOffset }: Step<EncodedPart>): Promise<StepOutcome> {

@@ -1,6 +1,5 @@
 import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
-import type { WaitReason } from '@commitlog/api/client';
 import { isTombstone, type RecordInput, type RecordView } from '@commitlog/record';
 import { requireRecordFields, sizeOf } from '../../append/batch-records.js';
 import { CommitlogError } from '../../errors.js';
@@ -83,7 +82,8 @@ export class TransformProcessor<T, U> implements Processor, ResultHooks {
         },
       });
       if (records === undefined) return;
-      if (!(await (records === 'dead letter' ? this.#skip(view.offset) : this.#steps.add(view, records)))) return;
+      if (!(await (records === 'dead letter' ? this.#skip(view.offset) : this.#steps.add(view, batch, records))))
+        return;
     }
   }
 
@@ -106,20 +106,8 @@ export class TransformProcessor<T, U> implements Processor, ResultHooks {
     return this.#steps.idle();
   }
 
-  firstAttemptFailed(): void {
-    this.#steps.failed();
-  }
-
-  obstacle(): WaitReason | undefined {
-    return this.#steps.obstacle;
-  }
-
   sought(): void {
     this.#steps.sought();
-  }
-
-  close(): void {
-    this.#steps.close();
   }
 
   gaveUp(offset: number): void {

@@ -139,7 +139,11 @@ export interface GroupMember {
   /** Repeat these until a call succeeds. */
   endedJobs: EndedJob[];
   /** The member has kept jobs of a replay, or reports their end. */
-  keepsReplay?: boolean | undefined;
+  keepsReplay?:
+    | boolean
+    | undefined;
+  /** The member processes a record this long after its append, so newer ones are not unfinished. */
+  delayMs?: bigint | undefined;
 }
 
 /** A record whose handler still runs although its member has released the log. */
@@ -283,8 +287,8 @@ export interface RecordFailure {
 export interface LogWait {
   /**
    * `retry`, `postponed`, `delay`, `paused`, `unfinished`, `unsaved-progress`, `max-handlers`,
-   * `dead-letter`, `letter-search`, `crash-search`, `outage`, `handover` or `ancestor`. Later
-   * releases may add others.
+   * `dead-letter`, `letter-search`, `crash-search`, `rate`, `handover`, `group-paused` or
+   * `ancestor`. Later releases may add others.
    */
   reason: string;
   /** With `retry` and `postponed`: when the first record is due, as the times in RecordFailure. */
@@ -318,7 +322,11 @@ export interface Progress {
   /** Number of unfinished records in each lane of the data. Empty: one each. Only for display. */
   counts: number[];
   /** Only with `takes_notes`, if the data continues a former owner's. Default: `progress_format`. */
-  format?: string | undefined;
+  format?:
+    | string
+    | undefined;
+  /** The log waits because too many of its records do. Only for display. */
+  isFull?: boolean | undefined;
 }
 
 /** The progress that the cluster has for a log. */
@@ -727,6 +735,12 @@ export interface GroupSummary {
   logs: number;
   /** In milliseconds since 1970-01-01T00:00:00Z. */
   createTimeMs: bigint;
+  /** As in GroupLog, for all logs. Only from ListGroups, and absent if there are none. */
+  failing?:
+    | number
+    | undefined;
+  /** Absent unless PauseGroup has paused any logs. */
+  paused?: Patterns | undefined;
 }
 
 export interface DescribeGroupRequest {
@@ -871,8 +885,9 @@ export interface GroupLog {
     | number
     | undefined;
   /**
-   * `lag` without the finished records after the cursor. It is an estimate while members that share
-   * the log have not read to its end. Absent without `lag`.
+   * `lag` without the finished records after the cursor, and those that are delayed or postponed.
+   * It is an estimate while members that share the log have not read to its end. Absent without
+   * `lag`.
    */
   unfinished?:
     | bigint
@@ -882,7 +897,14 @@ export interface GroupLog {
     | MemberIds
     | undefined;
   /** Only with `includes_progress`, and if it says more than the cursor. */
-  progress?: LogProgress | undefined;
+  progress?:
+    | LogProgress
+    | undefined;
+  /**
+   * Number of waiting records that have failed ten times. If the log waits at their limit, all of
+   * them count. Absent if there are none.
+   */
+  failing?: number | undefined;
 }
 
 /** Which records after a cursor are finished, and which wait for a retry, for all keys of a log. */
@@ -954,6 +976,36 @@ export interface ResetCursor {
    * finished. Absent if there are none.
    */
   repeated?: bigint | undefined;
+}
+
+export interface PauseGroupRequest {
+  group: string;
+  /** Names and patterns, as in GroupMember. They also pause later logs. Empty: `*`. */
+  logs: string[];
+  /** Changes nothing. */
+  onlyWaits: boolean;
+}
+
+export interface PauseGroupResponse {
+  /** All names and patterns that are paused now. */
+  paused: string[];
+  /** A member still has one of the requested logs, or a handler there. */
+  isRunning: boolean;
+}
+
+export interface ResumeGroupRequest {
+  group: string;
+  /** Removes the paused names and patterns that these match. Empty: all. */
+  logs: string[];
+}
+
+export interface ResumeGroupResponse {
+  /** The names and patterns that stay paused. */
+  paused: string[];
+}
+
+export interface Patterns {
+  patterns: string[];
 }
 
 export interface DeleteGroupRequest {
@@ -1769,6 +1821,7 @@ function createBaseGroupMember(): GroupMember {
     sharesKeys: undefined,
     endedJobs: [],
     keepsReplay: undefined,
+    delayMs: undefined,
   };
 }
 
@@ -1838,6 +1891,12 @@ export const GroupMember: MessageFns<GroupMember> = {
     }
     if (message.keepsReplay !== undefined) {
       writer.uint32(504).bool(message.keepsReplay);
+    }
+    if (message.delayMs !== undefined) {
+      if (BigInt.asUintN(64, message.delayMs) !== message.delayMs) {
+        throw new globalThis.Error("value provided for field message.delayMs of type uint64 too large");
+      }
+      writer.uint32(512).uint64(message.delayMs);
     }
     return writer;
   },
@@ -2007,6 +2066,14 @@ export const GroupMember: MessageFns<GroupMember> = {
             message.keepsReplay = reader.bool();
             continue;
           }
+          case 64: {
+            if (tag !== 512) {
+              break;
+            }
+
+            message.delayMs = reader.uint64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2065,6 +2132,7 @@ export const GroupMember: MessageFns<GroupMember> = {
     message.sharesKeys = object.sharesKeys ?? undefined;
     message.endedJobs = object.endedJobs?.map((e) => EndedJob.fromPartial(e)) || [];
     message.keepsReplay = object.keepsReplay ?? undefined;
+    message.delayMs = (object.delayMs !== undefined && object.delayMs !== null) ? BigInt(object.delayMs) : undefined;
     return message;
   },
 };
@@ -3088,7 +3156,15 @@ export const LogWait: MessageFns<LogWait> = {
 };
 
 function createBaseProgress(): Progress {
-  return { sequence: 0, data: new Uint8Array(0), front: 0n, waiting: 0, counts: [], format: undefined };
+  return {
+    sequence: 0,
+    data: new Uint8Array(0),
+    front: 0n,
+    waiting: 0,
+    counts: [],
+    format: undefined,
+    isFull: undefined,
+  };
 }
 
 export const Progress: MessageFns<Progress> = {
@@ -3117,6 +3193,9 @@ export const Progress: MessageFns<Progress> = {
     }
     if (message.format !== undefined) {
       writer.uint32(170).string(message.format);
+    }
+    if (message.isFull !== undefined) {
+      writer.uint32(176).bool(message.isFull);
     }
     return writer;
   },
@@ -3192,6 +3271,14 @@ export const Progress: MessageFns<Progress> = {
             message.format = reader.string();
             continue;
           }
+          case 22: {
+            if (tag !== 176) {
+              break;
+            }
+
+            message.isFull = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3215,6 +3302,7 @@ export const Progress: MessageFns<Progress> = {
     message.waiting = object.waiting ?? 0;
     message.counts = object.counts?.map((e) => e) || [];
     message.format = object.format ?? undefined;
+    message.isFull = object.isFull ?? undefined;
     return message;
   },
 };
@@ -6157,7 +6245,7 @@ export const ListGroupsResponse: MessageFns<ListGroupsResponse> = {
 };
 
 function createBaseGroupSummary(): GroupSummary {
-  return { group: "", members: 0, logs: 0, createTimeMs: 0n };
+  return { group: "", members: 0, logs: 0, createTimeMs: 0n, failing: undefined, paused: undefined };
 }
 
 export const GroupSummary: MessageFns<GroupSummary> = {
@@ -6176,6 +6264,12 @@ export const GroupSummary: MessageFns<GroupSummary> = {
         throw new globalThis.Error("value provided for field message.createTimeMs of type int64 too large");
       }
       writer.uint32(104).int64(message.createTimeMs);
+    }
+    if (message.failing !== undefined) {
+      writer.uint32(112).uint32(message.failing);
+    }
+    if (message.paused !== undefined) {
+      Patterns.encode(message.paused, writer.uint32(122).fork()).join();
     }
     return writer;
   },
@@ -6225,6 +6319,22 @@ export const GroupSummary: MessageFns<GroupSummary> = {
             message.createTimeMs = reader.int64() as bigint;
             continue;
           }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.failing = reader.uint32();
+            continue;
+          }
+          case 15: {
+            if (tag !== 122) {
+              break;
+            }
+
+            message.paused = Patterns.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6248,6 +6358,10 @@ export const GroupSummary: MessageFns<GroupSummary> = {
     message.createTimeMs = (object.createTimeMs !== undefined && object.createTimeMs !== null)
       ? BigInt(object.createTimeMs)
       : 0n;
+    message.failing = object.failing ?? undefined;
+    message.paused = (object.paused !== undefined && object.paused !== null)
+      ? Patterns.fromPartial(object.paused)
+      : undefined;
     return message;
   },
 };
@@ -6708,6 +6822,7 @@ function createBaseGroupLog(): GroupLog {
     unfinished: undefined,
     sharedBy: undefined,
     progress: undefined,
+    failing: undefined,
   };
 }
 
@@ -6820,6 +6935,9 @@ export const GroupLog: MessageFns<GroupLog> = {
     }
     if (message.progress !== undefined) {
       LogProgress.encode(message.progress, writer.uint32(738).fork()).join();
+    }
+    if (message.failing !== undefined) {
+      writer.uint32(744).uint32(message.failing);
     }
     return writer;
   },
@@ -7061,6 +7179,14 @@ export const GroupLog: MessageFns<GroupLog> = {
             message.progress = LogProgress.decode(reader, reader.uint32());
             continue;
           }
+          case 93: {
+            if (tag !== 744) {
+              break;
+            }
+
+            message.failing = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7126,6 +7252,7 @@ export const GroupLog: MessageFns<GroupLog> = {
     message.progress = (object.progress !== undefined && object.progress !== null)
       ? LogProgress.fromPartial(object.progress)
       : undefined;
+    message.failing = object.failing ?? undefined;
     return message;
   },
 };
@@ -7756,6 +7883,329 @@ export const ResetCursor: MessageFns<ResetCursor> = {
     message.repeated = (object.repeated !== undefined && object.repeated !== null)
       ? BigInt(object.repeated)
       : undefined;
+    return message;
+  },
+};
+
+function createBasePauseGroupRequest(): PauseGroupRequest {
+  return { group: "", logs: [], onlyWaits: false };
+}
+
+export const PauseGroupRequest: MessageFns<PauseGroupRequest> = {
+  encode(message: PauseGroupRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.group !== "") {
+      writer.uint32(82).string(message.group);
+    }
+    for (const v of message.logs) {
+      writer.uint32(90).string(v!);
+    }
+    if (message.onlyWaits !== false) {
+      writer.uint32(96).bool(message.onlyWaits);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PauseGroupRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePauseGroupRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.group = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.logs.push(reader.string());
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.onlyWaits = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<PauseGroupRequest>, I>>(base?: I): PauseGroupRequest {
+    return PauseGroupRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<PauseGroupRequest>, I>>(object: I): PauseGroupRequest {
+    const message = createBasePauseGroupRequest();
+    message.group = object.group ?? "";
+    message.logs = object.logs?.map((e) => e) || [];
+    message.onlyWaits = object.onlyWaits ?? false;
+    return message;
+  },
+};
+
+function createBasePauseGroupResponse(): PauseGroupResponse {
+  return { paused: [], isRunning: false };
+}
+
+export const PauseGroupResponse: MessageFns<PauseGroupResponse> = {
+  encode(message: PauseGroupResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.paused) {
+      writer.uint32(82).string(v!);
+    }
+    if (message.isRunning !== false) {
+      writer.uint32(88).bool(message.isRunning);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PauseGroupResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePauseGroupResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.paused.push(reader.string());
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.isRunning = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<PauseGroupResponse>, I>>(base?: I): PauseGroupResponse {
+    return PauseGroupResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<PauseGroupResponse>, I>>(object: I): PauseGroupResponse {
+    const message = createBasePauseGroupResponse();
+    message.paused = object.paused?.map((e) => e) || [];
+    message.isRunning = object.isRunning ?? false;
+    return message;
+  },
+};
+
+function createBaseResumeGroupRequest(): ResumeGroupRequest {
+  return { group: "", logs: [] };
+}
+
+export const ResumeGroupRequest: MessageFns<ResumeGroupRequest> = {
+  encode(message: ResumeGroupRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.group !== "") {
+      writer.uint32(82).string(message.group);
+    }
+    for (const v of message.logs) {
+      writer.uint32(90).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ResumeGroupRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseResumeGroupRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.group = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.logs.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ResumeGroupRequest>, I>>(base?: I): ResumeGroupRequest {
+    return ResumeGroupRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ResumeGroupRequest>, I>>(object: I): ResumeGroupRequest {
+    const message = createBaseResumeGroupRequest();
+    message.group = object.group ?? "";
+    message.logs = object.logs?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseResumeGroupResponse(): ResumeGroupResponse {
+  return { paused: [] };
+}
+
+export const ResumeGroupResponse: MessageFns<ResumeGroupResponse> = {
+  encode(message: ResumeGroupResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.paused) {
+      writer.uint32(82).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ResumeGroupResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseResumeGroupResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.paused.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ResumeGroupResponse>, I>>(base?: I): ResumeGroupResponse {
+    return ResumeGroupResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ResumeGroupResponse>, I>>(object: I): ResumeGroupResponse {
+    const message = createBaseResumeGroupResponse();
+    message.paused = object.paused?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBasePatterns(): Patterns {
+  return { patterns: [] };
+}
+
+export const Patterns: MessageFns<Patterns> = {
+  encode(message: Patterns, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.patterns) {
+      writer.uint32(82).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Patterns {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePatterns();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.patterns.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<Patterns>, I>>(base?: I): Patterns {
+    return Patterns.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<Patterns>, I>>(object: I): Patterns {
+    const message = createBasePatterns();
+    message.patterns = object.patterns?.map((e) => e) || [];
     return message;
   },
 };
@@ -9417,6 +9867,35 @@ export const GroupsDefinition = {
       requestType: ResetGroupRequest as typeof ResetGroupRequest,
       requestStream: false,
       responseType: ResetGroupResponse as typeof ResetGroupResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
+    /**
+     * Takes logs and their replays from a group's members, until ResumeGroup. Repeat it with
+     * `only_waits` while `is_running`. Needs `admin`. Returns FAILED_PRECONDITION for Kafka's groups.
+     */
+    pauseGroup: {
+      name: "PauseGroup",
+      requestType: PauseGroupRequest as typeof PauseGroupRequest,
+      requestStream: false,
+      responseType: PauseGroupResponse as typeof PauseGroupResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
+    /** Ends pauses. Needs `admin`. */
+    resumeGroup: {
+      name: "ResumeGroup",
+      requestType: ResumeGroupRequest as typeof ResumeGroupRequest,
+      requestStream: false,
+      responseType: ResumeGroupResponse as typeof ResumeGroupResponse,
       responseStream: false,
       options: {
         _unknownFields: {
