@@ -402,6 +402,35 @@ tests:
         eval_time: 24m
         exp_alerts: []
 
+  - name: a group falls behind a failing job, which is then skipped
+    interval: 1m
+    input_series:
+      - series: commitlog_group_failing_records{job="a", instance="n1", group="billing", log="orders"}
+        values: 1+0x20 stale
+      - series: commitlog_group_unfinished_records{job="a", instance="n1", group="billing", log="orders"}
+        values: 20000+0x20 0+0x5
+    alert_rule_test:
+      - alertname: CommitlogFailingJobs
+        eval_time: 18m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: a, group: billing, log: orders }
+            exp_annotations:
+              summary: Group billing is held back by 1 jobs in orders
+              description: Run `commitlog group jobs`. Remove the cause, use `commitlog group skip`, or let the worker skip such jobs with giveUp() or maxAttempts.
+      - alertname: CommitlogGroupBehind
+        eval_time: 18m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: a, group: billing }
+            exp_annotations:
+              summary: Group billing has 20000 unfinished jobs
+              description: Run `commitlog group describe` to see what it waits for, or start more workers.
+      - alertname: CommitlogFailingJobs
+        eval_time: 24m
+        exp_alerts: []
+      - alertname: CommitlogGroupBehind
+        eval_time: 24m
+        exp_alerts: []
+
   - name: one node cannot archive, while another catches up despite some retries
     interval: 1m
     input_series:

@@ -232,6 +232,24 @@ groups:
           summary: "Group {{ $labels.group }} could not process {{ $value }} records of {{ $labels.log }}"
           description: The dead letters have the errors in their headers. Remove the cause, and run `commitlog group replay`.
 
+      - alert: CommitlogFailingJobs
+        expr: max by (namespace, job, group, log) (commitlog_group_failing_records) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Group {{ $labels.group }} is held back by {{ $value }} jobs in {{ $labels.log }}"
+          description: Run `commitlog group jobs`. Remove the cause, use `commitlog group skip`, or let the worker skip such jobs with giveUp() or maxAttempts.
+
+      - alert: CommitlogGroupBehind
+        expr: sum by (namespace, job, group) (commitlog_group_unfinished_records) > 10000
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Group {{ $labels.group }} has {{ $value }} unfinished jobs"
+          description: Run `commitlog group describe` to see what it waits for, or start more workers.
+
       - alert: CommitlogFileDescriptors
         expr: >
           process_open_fds / process_max_fds > 0.8
