@@ -201,6 +201,9 @@ it('the name of a partitioned log works in each query and action', async () => {
   expect(await get('logs?after=orders/0')).toMatchObject({ logs: [] });
   expect(await get('logs?contains=orders/59')).toMatchObject({ logs: [{ name: 'orders/59' }] });
   expect(await get('group?group=billing')).toMatchObject({ logs: Array(60).fill({ partitionOf: 'orders' }), next: '' });
+  expect(await act('pause-group?group=billing&log=orders')).toEqual({ paused: ['orders'], isRunning: false });
+  expect(await get('groups')).toMatchObject({ groups: [{ paused: ['orders'] }] });
+  expect(await act('resume-group?group=billing')).toEqual({ paused: [] });
   expect(await act('delete-group?group=billing')).toEqual({});
   expect(await get('groups')).toMatchObject({ groups: [] });
 

@@ -514,6 +514,24 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.close();
   });
 
+  test('lists a group that jobs hold back, and pauses it until its handlers have ended', async () => {
+    const page = await open();
+    onTestFinished(() => page.close());
+    await answer(page, 'groups', { groups: [{ name: 'mailer', members: 1, logs: 1, failing: 2 }], next: '' });
+    await page.goto(`${url}#/groups`);
+    await page.getByText(/Held back by 2 jobs.*giveUp/).waitFor();
+    const asked = await answer(
+      page,
+      'pause-group',
+      ...[true, false].map((isRunning) => ({ paused: ['*'], isRunning })),
+    );
+    await page.getByRole('link', { name: 'mailer' }).click();
+    await page.getByRole('button', { name: 'Pause' }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Pause' }).click();
+    await page.getByText('mailer is paused in all logs.').waitFor();
+    expect(asked).toEqual([expect.not.stringContaining('only-waits'), expect.stringContaining('only-waits=true')]);
+  });
+
   test('deletes a group after a warning, unless it has members', async () => {
     const page = await open();
     await page.goto(`${url}#/group/mailer`);
