@@ -1,3 +1,4 @@
+import { encodeProgress } from '@commitlog/api/client';
 import { afterEach, beforeEach, describe, expect, type MockInstance, test, vi } from 'vitest';
 import { unobserved } from '../../src/connection/consumer-observer.js';
 import { type Codec, giveUp, retryLater, text, type WorkerSettings } from '../../src/index.js';
@@ -104,6 +105,18 @@ describe('by default', () => {
     const { world, done } = started('loop', {}, () => {}, { losses: 12, deaths: { offset: 0n, count: 10 } });
     await world.pass(70_000);
     expect(done).toEqual(['a:1', 'a:2', 'b:3']);
+  });
+
+  test('a record that has failed more often than it has ended processes is held too', async () => {
+    const { world, done } = started('run', {}, () => {}, { losses: 12, deaths: { offset: 0n, count: 10 } });
+    const retry = { attempts: 500, dueAtMs: 1, isPostponed: false };
+    const { data } = encodeProgress({ front: 1, lanes: [{ hash: 0, offset: 0, retry }] });
+    world.progress!.set('in', { sequence: 0, data });
+    await world.pass(120_000);
+    expect([done, world.requests.at(-1)!.held[0]!.lastFailure?.error]).toEqual([
+      [],
+      expect.stringContaining('10 times'),
+    ]);
   });
 
   describe.each([
