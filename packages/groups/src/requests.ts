@@ -12,7 +12,7 @@ import {
   retryErrorsMax,
 } from '@commitlog/api';
 import { logsMax } from '@commitlog/catalog';
-import { isPrefix, type Wish } from './logs/selections.js';
+import { isPrefix, type Wish } from './logs/patterns.js';
 import type { EndedJob } from './state/jobs.js';
 import type { From, HeldReport } from './state/member.js';
 import type { SupersededLetters } from './state/superseded-letters.js';

@@ -8,7 +8,8 @@ import { bufferOf, type Clock, sleep, TaskLimit, untilAborted, withTimeout } fro
 import type { GroupAccess } from '../logs/group-access.js';
 import type { IndexedLog, LogIndex } from '../logs/log-index.js';
 import type { LogPositions } from '../logs/log-positions.js';
-import { isPrefix, matcherOf, mayConsume } from '../logs/selections.js';
+import { isPrefix, matcherOf } from '../logs/patterns.js';
+import { mayConsume } from '../logs/selections.js';
 import { invalid, requireAnyGroupName, requireFrom, requireWish } from '../requests.js';
 import type { FindGroup, Rounds } from '../rounds/rounds.js';
 import { emptyRoster } from '../state/classic-members.js';

@@ -4,7 +4,7 @@ import type { Caller } from '@commitlog/broker';
 import { replayGroupOf } from '@commitlog/record';
 import type { GroupAccess } from '../logs/group-access.js';
 import type { LogIndex } from '../logs/log-index.js';
-import { isPrefix } from '../logs/selections.js';
+import { isPrefix } from '../logs/patterns.js';
 import { invalid, requireAnyGroupName, requireWish } from '../requests.js';
 import type { Rounds } from '../rounds/rounds.js';
 import type { Group } from '../state/group.js';

@@ -4,7 +4,8 @@ import { decodeLog, keys, ownCopy, partitionedNameOf } from '@commitlog/catalog'
 import type { SystemStore } from '@commitlog/cluster';
 import { type Clock, Pace } from '@commitlog/runtime';
 import type { IndexedLog } from '../logs/log-index.js';
-import { type ConsumeRules, isPrefix } from '../logs/selections.js';
+import { isPrefix } from '../logs/patterns.js';
+import type { ConsumeRules } from '../logs/selections.js';
 import { isBacklog, subscribersOf } from '../logs/subscriptions.js';
 import type { Group } from '../state/group.js';
 import { keysMax } from '../state/key-limits.js';

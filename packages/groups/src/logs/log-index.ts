@@ -13,6 +13,7 @@ import { type KeyValue, KvError } from '@commitlog/kv';
 import { type Clock, type Logger, sleep, visitInTurns, Wakeup } from '@commitlog/runtime';
 import type { AwaitedLog } from '../state/ancestor-waits.js';
 import { partitionKey, type Topic } from '../state/kafka-holdings.js';
+import { matcherOf } from './patterns.js';
 
 /** A log that exists, as groups need to know it. */
 export interface IndexedLog {
@@ -93,9 +94,7 @@ export class LogIndex {
   /** Unlike a member's patterns, these match dead-letter logs and others alike. */
   matches(id: string, patterns: readonly string[]): boolean {
     const log = this.#logs.get(id);
-    const isMatch = (pattern: string): boolean =>
-      pattern.endsWith('*') ? log!.name.startsWith(pattern.slice(0, -1)) : this.#named.get(pattern)?.has(id) === true;
-    return log !== undefined && patterns.some(isMatch);
+    return log !== undefined && matcherOf({ patterns, matchesDeadLetters: log.isForDeadLetters })(log);
   }
 
   /** What a name stands for in Kafka's protocol. Takes constant time. */

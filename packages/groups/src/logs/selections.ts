@@ -3,14 +3,7 @@ import { formerSourceOf, subjectOf } from '@commitlog/auth/server';
 import type { Selection } from '../state/member.js';
 import type { GroupAccess } from './group-access.js';
 import type { IndexedLog, LogIndex } from './log-index.js';
-
-/** The logs that a member asks for. */
-export interface Wish {
-  /** Names of logs, of partitioned logs or of their dead letters, and prefixes followed by `*`. */
-  readonly patterns: readonly string[];
-  /** Patterns match the dead-letter logs instead of all others. */
-  readonly matchesDeadLetters: boolean;
-}
+import { matcherOf, type Wish } from './patterns.js';
 
 interface Selected extends Selection {
   readonly logs: Set<string>;
@@ -89,23 +82,4 @@ export function mayConsume(
   return (
     deadLettersOf === undefined || !access.isDenied(principal, index.get(deadLettersOf)?.name ?? formerSourceOf(name))
   );
-}
-
-/** Returns a function that tells whether a log is wanted. */
-export function matcherOf({
-  patterns,
-  matchesDeadLetters,
-}: Wish): (log: Pick<IndexedLog, 'name' | 'partitioned' | 'sharedName' | 'isForDeadLetters'>) => boolean {
-  const names = new Set(patterns.filter((pattern) => !isPrefix(pattern)));
-  const prefixes = patterns.filter(isPrefix).map((pattern) => pattern.slice(0, -1));
-  return ({ name, partitioned = name, sharedName = name, isForDeadLetters }) =>
-    names.has(name) ||
-    names.has(partitioned) ||
-    names.has(sharedName) ||
-    (isForDeadLetters === matchesDeadLetters && prefixes.some((prefix) => name.startsWith(prefix)));
-}
-
-/** Whether a pattern stands for all logs that begin with it, unlike a full name. */
-export function isPrefix(pattern: string): boolean {
-  return pattern.endsWith('*');
 }

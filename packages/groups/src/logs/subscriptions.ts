@@ -1,7 +1,8 @@
 import type { Group } from '../state/group.js';
 import type { Subscription } from '../state/group-records.js';
 import type { IndexedLog } from './log-index.js';
-import { type ConsumeRules, matcherOf, mayConsume } from './selections.js';
+import { matcherOf } from './patterns.js';
+import { type ConsumeRules, mayConsume } from './selections.js';
 
 /* A group remembers what its members ask for. So it knows its logs while no member runs. */
 
