@@ -405,11 +405,12 @@ export class GroupAdministration {
       const from = { offset: stored!.cursor };
       const { offset, endOffset } = await inTurn(this.#asking, late, () => positions.find(log.name, from, log.id));
       const lag = Math.max(endOffset - offset, 0);
+      const known = { endOffset: BigInt(endOffset), lag: BigInt(lag) };
+      yield known;
       const { delayMs = 0 } = stored!;
       const findDueEnd = () => positions.find(log.name, { time: nowMs - delayMs + 1 }, log.id);
       const dueEnd = delayMs > 0 && lag > 0 ? (await inTurn(this.#reading, late, findDueEnd)).offset : endOffset;
-      const unfinished = BigInt(unfinishedFrom({ offset, endOffset: dueEnd }, stored, nowMs));
-      const counted = { endOffset: BigInt(endOffset), lag: BigInt(lag), unfinished };
+      const counted = { ...known, unfinished: BigInt(unfinishedFrom({ offset, endOffset: dueEnd }, stored, nowMs)) };
       yield counted;
       const readTime = (): Promise<number> => positions.appendTimeAt(log.name, offset, log.id);
       const lagMs = lag === 0 ? 0 : Math.max(nowMs - (await inTurn(this.#reading, late, readTime)), 0);

@@ -34,6 +34,20 @@ it('describes a lag without its age if the oldest record cannot be read', async 
   expect(logs.map(({ lag, lagMs }) => [lag, lagMs])).toEqual([[7n, undefined]]);
 });
 
+it('describes the lag of a delayed group if its due records cannot be searched', async () => {
+  const groups = await TestGroups.open(['orders/0']);
+  const member = groups.member({ delayMs: 60_000n });
+  await member.sync();
+  await member.sync();
+  const find = vi.spyOn(groups.positions, 'find').mockImplementation(async (_log, from) => {
+    if (typeof from !== 'object' || !('time' in from)) return { offset: 0, endOffset: 7 };
+    throw new ApiError('UNAVAILABLE', 'the bucket is down');
+  });
+  const { logs } = await groups.result((of, who) => of.describe({ group: 'billing', after: '', limit: 0 }, who));
+  expect(find.mock.lastCall?.[1]).toHaveProperty('time');
+  expect(logs.map(({ lag, unfinished }) => [lag, unfinished])).toEqual([[7n, undefined]]);
+});
+
 it('describes all lags while the reads for their ages hang', async () => {
   const names = Array.from({ length: 70 }, (_, at) => `orders/${at}`);
   const groups = await TestGroups.open(names);
