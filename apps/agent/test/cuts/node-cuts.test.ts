@@ -147,6 +147,16 @@ it('postpones a compaction for at most an hour, however many cuts follow each ot
   expect(cuts.needs({ id: 'orders', name: 'orders' })).toBe(true);
 });
 
+it('forgets after a day that a compaction has waited, because its log may be gone', () => {
+  const { cuts, advance } = node();
+  const isNeededAfter = (hours: number) => {
+    advance(hours * 3_600_000);
+    cuts.begin({ cutId: 'cut', subject: 'ann', hasAll: true, logs: [] });
+    return cuts.needs({ id: 'orders', name: 'orders' });
+  };
+  expect([0, 23, 2].map(isNeededAfter)).toEqual([true, false, true]);
+});
+
 it("keeps a cut while another subject's cuts displace each other", () => {
   const { cuts } = node();
   for (let at = 0; at < 100; at += 1)
