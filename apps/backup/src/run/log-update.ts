@@ -223,8 +223,8 @@ function requireNewStart(
   { log, old, mayHaveGap, isRestored, isSameCluster, repairs }: LogToUpdate,
   { onWarning }: LogUpdateComponents,
 ): void {
-  // Other logs get a new id when they are restored.
   const isListed = directory === old?.directory;
+  // Only `default` keeps its id when it is restored.
   const isOwn =
     log.name === 'default' ? !isRestored && (isListed || old === undefined) : old?.id === log.id && isListed;
   if (!isOwn || (error.reason === 'gap' && mayHaveGap)) return;
