@@ -1,3 +1,4 @@
+import type { CopiedCatalog } from '@commitlog/catalog';
 import { TestSystem } from '@commitlog/catalog/test/logs/test-system.js';
 import { expect, it, vi } from 'vitest';
 import { LogIndex } from '../../src/logs/log-index.js';
@@ -35,4 +36,22 @@ it('counts only changes that create or delete a topic', async () => {
   expect(await countAfter(catalog.create('users/ada', {}))).toBe(1);
   expect(await countAfter(catalog.delete('orders'))).toBe(2);
   index.close();
+});
+
+it("matches a partition's dead letters by their own name, their shared name and a prefix", async () => {
+  const system = await TestSystem.open('patterns');
+  const index = new LogIndex({ store: system.store, clock: system.clock, logger, onChange() {}, onPurged() {} });
+  const settings = { retention: {} };
+  const logs = [
+    { id: 'source', name: 'orders/0', partition: { of: 'whole', index: 0, count: 1 }, settings },
+    { id: 'letters', name: 'orders/0.dead', deadLettersOf: 'source', settings },
+  ];
+  await system.result(index.read(logs as unknown as CopiedCatalog['logs']));
+  const matching = (pattern: string) => ['source', 'letters'].filter((id) => index.matches(id, [pattern]));
+  expect(['orders', 'orders/0.dead', 'orders.dead', 'orders/*'].map(matching)).toEqual([
+    ['source'],
+    ['letters'],
+    ['letters'],
+    ['source', 'letters'],
+  ]);
 });
