@@ -1,53 +1,57 @@
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { createTestCluster } from '@commitlog/agent';
+// Delivers webhooks. Each tenant has a log, and the key of an event is its endpoint's URL. So each
+// endpoint gets its events in order, and a failing endpoint delays no other.
+//
+// To try it, copy it to webhooks.mts, import from 'commitlog', and start `commitlog dev`. Then:
+//
+//     commitlog log create webhooks/acme --retention 7d
+//     echo '{"id":"evt-1"}' | commitlog produce --log webhooks/acme --key http://localhost:3000/hook
+//     node webhooks.mts
 import { connect, giveUp, retryLater, text } from '@commitlog/client';
 
-// Delivers webhooks in order for each customer. This server stands in for the customers: it answers
-// with these statuses first, and then with 200.
-const troubles: Record<string, number[]> = { ada: [500, 500], bob: [429], cy: [410] };
-const received: Record<string, string[]> = { ada: [], bob: [], cy: [] };
-const receiver = createServer((request, response) => {
-  const [, customer = '', event] = request.url!.split('/');
-  const status = troubles[customer]?.shift() ?? 200;
-  received[customer]?.push(`${event} ${status}`);
-  response.writeHead(status).end();
-});
-await once(receiver.listen(0, '127.0.0.1'), 'listening');
-const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`;
+const dayMs = 24 * 60 * 60 * 1000;
 
-// The application appends events, with the customer as the key.
-const cluster = await createTestCluster({ nodes: 1 });
-const client = await connect({ servers: cluster.addresses, insecure: true, deadline: '1min', codec: text() });
-await client.logs.create('events');
-for (const event of ['ordered', 'paid']) {
-  for (const customer of ['ada', 'bob', 'cy']) await client.log('events').append(event, { key: customer });
-}
-
+const [servers = '127.0.0.1:7654'] = process.argv.slice(2);
+await using client = await connect({ servers, insecure: true, codec: text() });
 const group = client.consumer({
   group: 'webhooks',
-  logs: 'events',
-  concurrency: { by: 'key', running: 200 },
-  retry: { first: '100ms', max: '1h' },
-  maxAttempts: 20,
-  handlerTimeout: '30s',
+  logs: 'webhooks/*', // also the logs of tenants that sign up later
+  concurrency: { by: 'key', rate: '10/s' },
+  retry: ['5s', '1min', '10min', '1h', '6h'], // the last wait repeats
 });
-const running = group.run(async ({ key, value }, { signal }) => {
-  const { ok, status, body } = await fetch(`${url}/${key}/${value}`, { method: 'POST', signal });
-  await body?.cancel();
-  if (status === 429) throw retryLater({ afterMs: 500 });
-  if (status === 410) throw giveUp('the order is gone');
-  if (!ok) throw new Error(`${key} answered with ${status}`);
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => void group.close());
+
+await group.run(async ({ key, value, producerTimeMs }, { signal }) => {
+  try {
+    await post(String(key), value, signal);
+  } catch (error) {
+    if (Date.now() - producerTimeMs < dayMs) throw error;
+    // This was the last attempt. The event becomes a dead letter in `webhooks/TENANT.dead`, and the
+    // endpoint gets its next event. `commitlog group replay webhooks` sends dead letters again.
+    //
+    // With `maxAttempts` instead of an age, each event of a dead endpoint would take another day,
+    // and an endpoint that keeps sending Retry-After would never use up its attempts.
+    throw giveUp('the event is a day old and still fails', { cause: error });
+  }
 });
 
-// A real worker runs until SIGTERM. This one stops when it has caught up.
-while (group.logs[0]?.lag !== 0) await Promise.race([running, sleep(50)]);
-await group.close();
+/** An endpoint can get an event twice, for example after a timeout, so give each event an id. */
+async function post(url: string, body: string, signal: AbortSignal): Promise<void> {
+  // If tenants choose the URLs, use a proxy that blocks your private addresses, to prevent SSRF.
+  const response = await fetch(url, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body,
+    redirect: 'manual', // following a 301 or 302 would drop the body
+    signal: AbortSignal.any([signal, AbortSignal.timeout(5000)]),
+  });
+  await response.body?.cancel(); // frees the connection
+  if (response.ok) return;
+  if (response.status === 410) throw giveUp('the endpoint is gone');
 
-for (const [customer, requests] of Object.entries(received)) console.log(`${customer}: ${requests.join(', ')}`);
-for await (const { key, value } of client.log('events.dead').read()) console.log(`dead letter: ${key} ${value}`);
-await client.close();
-await cluster.stop();
-receiver.close();
+  // Retry-After is a number of seconds or a date. If it is missing, invalid or in the past, the
+  // list `retry` decides.
+  const retryAfter = response.headers.get('retry-after') ?? '';
+  const afterMs = /^\d+$/.test(retryAfter) ? Number(retryAfter) * 1000 : Date.parse(retryAfter) - Date.now();
+  if (afterMs > 0) throw retryLater({ afterMs: Math.min(afterMs, dayMs) });
+  throw new Error(`the endpoint answered with the status ${response.status}`);
+}

@@ -34,15 +34,6 @@ it.concurrent.each(['journey.ts', 'two-workers.ts'])('%s prints what the README 
   expect(readme).toContain(`\`\`\`\n${await run(name)}\`\`\``);
 });
 
-it.concurrent('webhooks.ts prints the events of each customer in order', async () => {
-  expect((await run('webhooks.ts')).trim().split('\n')).toEqual([
-    'ada: ordered 500, ordered 500, ordered 200, paid 200',
-    'bob: ordered 429, ordered 200, paid 200',
-    'cy: ordered 410, paid 200',
-    'dead letter: cy ordered',
-  ]);
-});
-
 it.concurrent('the test in the tutorial passes', async () => {
   expect(await run('in-a-test.ts')).toContain('pass 1');
 });
