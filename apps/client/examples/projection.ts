@@ -65,7 +65,7 @@ export async function apply(
  * Computes the balances again from the first record. If this is interrupted, run it again. Resuming
  * the group is safe too, because the tables are only emptied after the reset.
  */
-export async function rebuild(groups: Pick<Groups, 'pause' | 'reset' | 'resume'>, db: DatabaseSync): Promise<void> {
+export async function rebuild(groups: Groups, db: DatabaseSync): Promise<void> {
   for (const { log, newCursor } of await groups.reset('balances', { to: 'start', dryRun: true })) {
     if (newCursor > 0) throw new Error(`cannot rebuild, because ${log} no longer has its first records`);
   }

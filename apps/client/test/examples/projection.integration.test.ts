@@ -87,6 +87,8 @@ it.concurrent('applies a record once if two handlers overlap after a gap', async
   await producer.disconnect();
   const { offset } = await bank.pay(1);
   expect(offset).toBeGreaterThan(0);
+  const later = await bank.pay(10);
+  await expect(bank.deliver(later.offset)).rejects.toThrow(`the database lacks offset ${offset}`);
 
   // Both read the position, and then wait for the log's answer about the gap.
   const failures = (await Promise.allSettled([bank.deliver(offset), bank.deliver(offset)])).flatMap((result) =>
@@ -157,6 +159,13 @@ it.concurrent.for([
   await bank.pay(10);
   await (next === 'resume' ? bank.client.groups.resume('balances') : rebuild(bank.client.groups, bank.db));
   await bank.expectBalances({ ada: 11 });
+});
+
+it.concurrent('refuses to pass records that the log has removed', async ({ expect }) => {
+  await using bank = await openBank(expect);
+  for (const cents of [1, 10]) await bank.pay(cents);
+  await bank.client.logs.trim('payments', { before: 1 });
+  await expect(bank.deliver(1)).rejects.toMatchObject({ code: 'OFFSET_OUT_OF_RANGE' });
 });
 
 it.concurrent('refuses to rebuild from a log that has lost its first records', async ({ expect }) => {
