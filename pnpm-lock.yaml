@@ -60,6 +60,9 @@ importers:
       commander:
         specifier: 15.1.0
         version: 15.1.0
+      croner:
+        specifier: 11.2.3
+        version: 11.2.3
       csv-parse:
         specifier: 7.0.3
         version: 7.0.3
@@ -558,6 +561,9 @@ importers:
       '@commitlog/runtime':
         specifier: workspace:^
         version: link:../runtime
+      '@commitlog/schedules':
+        specifier: workspace:^
+        version: link:../schedules
     devDependencies:
       '@commitlog/simulation':
         specifier: workspace:^
@@ -1019,6 +1025,37 @@ importers:
       tsup:
         specifier: 'catalog:'
         version: 9.0.0(jiti@2.7.0)(postcss@8.5.36)(tsx@4.23.18)(typescript@7.1.2)(yaml@2.9.1)
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.2(@opentelemetry/api@1.10.0)(@types/node@26.6.13)(@vitest/coverage-v8@5.1.2)(vite@8.4.6(@types/node@26.6.13)(esbuild@0.28.2)(jiti@2.7.0)(tsx@4.23.18)(yaml@2.9.1))
+
+  packages/schedules:
+    dependencies:
+      '@commitlog/api':
+        specifier: workspace:^
+        version: link:../api
+      '@commitlog/record':
+        specifier: workspace:^
+        version: link:../record
+      '@commitlog/runtime':
+        specifier: workspace:^
+        version: link:../runtime
+      croner:
+        specifier: 11.2.3
+        version: 11.2.3
+      sorted-btree:
+        specifier: 2.1.0
+        version: 2.1.0
+    devDependencies:
+      '@commitlog/simulation':
+        specifier: workspace:^
+        version: link:../simulation
+      tsup:
+        specifier: 'catalog:'
+        version: 9.0.0(jiti@2.7.0)(postcss@8.5.36)(tsx@4.23.18)(typescript@7.1.2)(yaml@2.9.1)
+      tsx:
+        specifier: 'catalog:'
+        version: 4.23.18
       vitest:
         specifier: 'catalog:'
         version: 5.1.2(@opentelemetry/api@1.10.0)(@types/node@26.6.13)(@vitest/coverage-v8@5.1.2)(vite@8.4.6(@types/node@26.6.13)(esbuild@0.28.2)(jiti@2.7.0)(tsx@4.23.18)(yaml@2.9.1))
@@ -3188,6 +3225,10 @@ packages:
   cookie@2.0.2:
     resolution: {integrity: sha512-SL0cVuEdETEp7pN0FuZb01toc3vnODEfVUCooxG1SJN0yIirh7JMb9X9bvfCFf0vzzbT68RdbKDHYTiWy7a7iw==}
     engines: {node: '>=22'}
+
+  croner@11.2.3:
+    resolution: {integrity: sha512-SAh1VwOMKSOnNIVbdGYQHZkl97dyeIv826I9Mj7CkKmInJq7TGFmr6kHMBB9RcY+0jShDVO5iKEglpZPlDpXyA==}
+    engines: {node: '>=18.0'}
 
   csv-parse@5.6.0:
     resolution: {integrity: sha512-l3nz3euub2QMg5ouu5U09Ew9Wf6/wQ8I++ch1loQ0ljmzhmfZYrH9fflS22i/PQEvsPvxCwxgz5q7UB8K1JO4Q==}
@@ -5764,6 +5805,8 @@ snapshots:
   convert-source-map@2.0.0: {}
 
   cookie@2.0.2: {}
+
+  croner@11.2.3: {}
 
   csv-parse@5.6.0: {}
 

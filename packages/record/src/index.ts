@@ -101,5 +101,6 @@ export {
 } from './read.js';
 export { nullHeader, type RecordHeader, type RecordInput } from './record.js';
 export { encodeRequestBatch, hasRequest } from './request.js';
+export { deliveryHeaders, deliveryOf, headerTextOf, scheduleHeaders } from './schedule-headers.js';
 export { type Stamp, type StampOptions, setBaseSequence, stampBatch } from './stamp.js';
 export { baseTimeOf } from './walk.js';
