@@ -62,7 +62,7 @@ export { pemFiles, type TlsMaterial } from './grpc/tls-material.js';
 export { tracing } from './grpc/tracing.js';
 export { requireOffset } from './integers.js';
 export { lettersNameOf, sourceNameOf } from './letter-names.js';
-export { isLogName, logNameProblem } from './log-name.js';
+export { isLogName, isStoredName, logNameProblem, scheduleNameOf, scheduleTargetOf } from './log-name.js';
 export { cutErrorText, failingAttemptsMin, retryErrorsMax, type WaitReason } from './log-status.js';
 export { laterPlacesOf } from './outdated-records.js';
 export {

@@ -95,7 +95,17 @@ export { tracing } from './grpc/tracing.js';
 export { type GrpcCodeName, grpcCodeName, grpcCodes } from './grpc-code.js';
 export { requireInteger, requireOffset } from './integers.js';
 export { lettersNameOf, sourceNameOf } from './letter-names.js';
-export { defaultLog, hasHyphenPart, isClassicLogName, isLogName, logNameProblem, requireLogName } from './log-name.js';
+export {
+  defaultLog,
+  hasHyphenPart,
+  isClassicLogName,
+  isLogName,
+  isStoredName,
+  logNameProblem,
+  requireLogName,
+  scheduleNameOf,
+  scheduleTargetOf,
+} from './log-name.js';
 export { cutErrorText, explainWait, failingAttemptsMin, retryErrorsMax } from './log-status.js';
 export { laterPlacesOf } from './outdated-records.js';
 export {

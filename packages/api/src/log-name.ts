@@ -22,6 +22,25 @@ export function isLogName(name: string): boolean {
   return namePattern.test(name);
 }
 
+/** `..` is in no other name, so no log can take that of a schedule. */
+const scheduleSuffix = '..schedule';
+
+/** The name of the log with the schedule of another one, its target: `orders..schedule`. */
+export function scheduleNameOf(target: string): string {
+  return `${target}${scheduleSuffix}`;
+}
+
+/** `orders` for `orders..schedule`; `undefined` for any other name. */
+export function scheduleTargetOf(name: string): string | undefined {
+  const target = name.endsWith(scheduleSuffix) ? name.slice(0, -scheduleSuffix.length) : undefined;
+  return target !== undefined && isLogName(target) ? target : undefined;
+}
+
+/** As {@link isLogName}, but also true for a schedule log, which only the cluster creates. */
+export function isStoredName(name: string): boolean {
+  return isLogName(name) || scheduleTargetOf(name) !== undefined;
+}
+
 /** Whether version 1 of a backup's list can store this name of a log. */
 export function isClassicLogName(name: string): boolean {
   return isLogName(name) && name.split('/').every((part) => classicPartPattern.test(part));
@@ -33,7 +52,7 @@ export function hasHyphenPart(name: string): boolean {
 }
 
 /**
- * Returns the name of the log that a request refers to.
+ * Returns the name of the log that a request refers to, which may be a schedule log.
  *
  * @param name as received; empty for `default`
  * @throws ApiError `INVALID_LOG_NAME`
@@ -41,7 +60,7 @@ export function hasHyphenPart(name: string): boolean {
 export function requireLogName(name: string): string {
   // Most requests name this log: it needs no check.
   if (name === '' || name === defaultLog) return defaultLog;
-  if (isLogName(name)) return name;
+  if (isStoredName(name)) return name;
   throw new ApiError('INVALID_LOG_NAME', logNameProblem(name), { metadata: { field: 'log' } });
 }
 

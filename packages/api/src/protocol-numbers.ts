@@ -16,6 +16,8 @@ export const protocolNumbers = {
   backupCuts: 19,
   /** Consumer groups whose logs an operator has taken from their members. */
   pausedGroups: 19,
+  /** Logs whose leader delivers their records into another log when they are due. */
+  schedules: 19,
 } as const;
 
 /**

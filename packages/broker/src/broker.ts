@@ -22,11 +22,15 @@ import { StreamUses, type StreamUsesComponents } from './requests/stream-uses.js
 import { LogLeaders } from './routing/log-leaders.js';
 import type { LogRouterComponents } from './routing/log-router.js';
 import { LogRouter } from './routing/log-router.js';
+import { ScheduleAdmission } from './schedules/schedule-admission.js';
+import { ScheduleLists } from './schedules/schedule-lists.js';
+import { Schedulers, type SchedulersComponents } from './schedules/schedulers.js';
 import { Session, type SessionComponents } from './session.js';
 
 export interface BrokerComponents
   extends LogRouterComponents,
     RatesComponents,
+    Pick<SchedulersComponents, 'confirmedMs' | 'isNeededByBackup'>,
     Pick<LogReaderComponents, 'catalogReplica' | 'security'> {
   /** What all nodes of the cluster can do. */
   readonly features: Features;
@@ -45,6 +49,8 @@ export interface BrokerComponents
 export class Broker {
   /** What each subject has used of its quotas. */
   readonly rates: Rates;
+  /** Deliver the scheduled records. Tell them of changes of the catalog and of leaders. */
+  readonly schedulers: Schedulers;
   readonly #parts: SessionComponents;
   readonly #uses: StreamUses;
   readonly #markers: LogMarkers;
@@ -58,7 +64,10 @@ export class Broker {
     this.#uses = new StreamUses({ clock: components.clock, report: components.reportUse });
     this.#strayKeys = new StrayKeys(routed);
     this.#placements = new PlacementChecks({ ...routed, strayKeys: this.#strayKeys });
-    const admission = new Admission({ ...routed, uses: this.#uses, placements: this.#placements });
+    const schedulers = new Schedulers({ ...components, openSession: (caller) => this.session(caller) });
+    this.schedulers = schedulers;
+    const scheduleAdmission = new ScheduleAdmission({ ...components, schedulers });
+    const admission = new Admission({ ...routed, uses: this.#uses, placements: this.#placements, scheduleAdmission });
     const scheduler = new AppendScheduler(routed);
     const reader = new LogReader(routed);
     this.#searchParts = { ...components, reader, strayKeys: this.#strayKeys };
@@ -66,6 +75,8 @@ export class Broker {
     this.#parts = {
       ...routed,
       admission,
+      scheduleAdmission,
+      scheduleLists: new ScheduleLists({ ...routed, schedulers }),
       uses: this.#uses,
       scheduler,
       followed: { partitions: 0 },
@@ -123,6 +134,7 @@ export class Broker {
 
   /** Stops the work in the background. Calls end with the signals of their callers. */
   stop(): void {
+    this.schedulers.stop();
     this.#uses.stop();
     this.#placements.stop();
     this.rates.stop();

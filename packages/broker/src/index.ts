@@ -54,4 +54,5 @@ export { batchOf } from './requests/replica-appends.js';
 export { MissingStream } from './requests/streams.js';
 export { gapsRefused, toApiError, withAddress } from './routing/errors.js';
 export type { NamedLogs, NameResolver } from './routing/name-resolver.js';
+export type { ScheduleStatus } from './schedules/schedulers.js';
 export type { Session } from './session.js';

@@ -1,4 +1,4 @@
-import { ApiError, type logsV1, offsetOutOfRange, requireLogName, trimBlocked } from '@commitlog/api';
+import { ApiError, type logsV1, offsetOutOfRange, requireLogName, scheduleTargetOf, trimBlocked } from '@commitlog/api';
 import {
   type Catalog,
   type CatalogEntry,
@@ -198,6 +198,10 @@ export class LogAdministration {
    */
   async trim(call: Omit<Call, 'entry'>, to: number | 'end', options: TrimOptions = {}): Promise<number> {
     const log = this.#permissions.require('admin', call.log);
+    if (scheduleTargetOf(log) !== undefined) {
+      const message = `"${log}" trims itself: to remove an entry, cancel it`;
+      throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'log' } });
+    }
     const before = to === 'end' ? (await this.#with.reader.bounds(log, this.#caller, call)).endOffset : to;
     const { isExact } = options;
     return await this.#with.router.lead(log, this.#caller, {

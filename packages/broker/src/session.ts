@@ -1,4 +1,4 @@
-import { type ApiError, defaultLog, requireLogName } from '@commitlog/api';
+import { type ApiError, defaultLog, type logsV1, requireLogName } from '@commitlog/api';
 import type { RequestResult } from '@commitlog/replicated-log';
 import type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerRequest } from './calls/append-types.js';
 import type { Call, Caller } from './calls/call.js';
@@ -28,11 +28,13 @@ import type { LogLeaders } from './routing/log-leaders.js';
 import { locateLogs } from './routing/log-locations.js';
 import { refusePartitioned } from './routing/missing-log.js';
 import { NameResolver } from './routing/name-resolver.js';
+import type { ScheduleLists } from './schedules/schedule-lists.js';
 
 /** The parts of the broker, which all sessions share. */
 export type SessionComponents = SessionAppendsComponents &
   StreamsComponents & {
     readonly leaders: LogLeaders;
+    readonly scheduleLists: Pick<ScheduleLists, 'page'>;
     readonly followed: { partitions: number };
     readonly keys: { find(logs: readonly string[], lookup: KeyLookup, caller: Caller): Promise<FoundKey | undefined> };
     readonly strayKeys: { find(log: string, search: StrayKeySearch, caller: Caller): Promise<FoundStrayKeys> };
@@ -235,6 +237,14 @@ export class Session {
     if (named?.partitioned === undefined)
       return await keys.find([permissions.require('consume', name)], lookup, caller);
     return await new PartitionedLookup(named, lookup, { caller, permissions, names, keys, reader }).run();
+  }
+
+  /**
+   * One page of the pending entries in the schedule of a log or a partitioned log, earliest first.
+   * To change a schedule, append to the log that `scheduleNameOf` names.
+   */
+  listSchedules(request: logsV1.ListSchedulesRequest): Promise<logsV1.ListSchedulesResponse> {
+    return this.#with.scheduleLists.page(request, this.#caller, this.permissions);
   }
 
   /** Searches a partition for keys whose hash selects another one, so that they can be deleted. */

@@ -1,4 +1,4 @@
-import { defaultLog } from '@commitlog/api';
+import { defaultLog, scheduleTargetOf } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
 import type { LimitUse, SystemStore } from '@commitlog/cluster';
 import { pagesOf, revisionOf } from '@commitlog/cluster';
@@ -7,7 +7,7 @@ import { defaultContentType, Pace } from '@commitlog/runtime';
 import { Activation, type ActivationComponents } from './logs/activation.js';
 import { Creation } from './logs/creation.js';
 import { DeadLetterLogs } from './logs/dead-letter-logs.js';
-import { deletion, isLive } from './logs/deletion.js';
+import { deletion, isLive, rewriting } from './logs/deletion.js';
 import { LogCount, type LogCountComponents } from './logs/log-count.js';
 import { LogNames, type LogNamesComponents } from './logs/log-names.js';
 import {
@@ -25,6 +25,7 @@ import {
 } from './logs/log-settings.js';
 import { Lookup, type LookupComponents } from './logs/lookup.js';
 import { urgentPurge } from './logs/purges.js';
+import { ScheduleLogs } from './logs/schedule-logs.js';
 import { undeletion } from './logs/undeletion.js';
 import { PartitionedLogs } from './partitioned/partitioned-logs.js';
 import { CatalogError, conflict, notFound } from './records/catalog-error.js';
@@ -62,7 +63,7 @@ import type {
   OpenOptions,
   RestoreCatalog,
 } from './records/catalog-types.js';
-import { type Plan, transact, transactionOf } from './records/transact.js';
+import { joined, type Plan, transact, transactionOf } from './records/transact.js';
 import { Restores } from './restore/restores.js';
 
 export interface SystemCatalogComponents
@@ -102,6 +103,7 @@ export class SystemCatalog implements Catalog {
   readonly #lookup: Lookup;
   readonly #creation: Creation;
   readonly #deadLetterLogs: DeadLetterLogs;
+  readonly #scheduleLogs: ScheduleLogs;
 
   constructor(components: SystemCatalogComponents) {
     this.#with = components;
@@ -114,7 +116,13 @@ export class SystemCatalog implements Catalog {
     const creation = new Creation({ ...shared, activation: this.#activation });
     this.#creation = creation;
     this.#deadLetterLogs = new DeadLetterLogs({ ...shared, creation });
-    this.partitioned = new PartitionedLogs({ ...shared, creation, deadLetterLogs: this.#deadLetterLogs });
+    this.#scheduleLogs = new ScheduleLogs({ ...shared, creation });
+    this.partitioned = new PartitionedLogs({
+      ...shared,
+      creation,
+      deadLetterLogs: this.#deadLetterLogs,
+      scheduleLogs: this.#scheduleLogs,
+    });
     this.restores = new Restores({ ...shared, catalog: this });
   }
 
@@ -170,6 +178,7 @@ export class SystemCatalog implements Catalog {
       const log = found && decodeLog(found);
       // It may have been deleted, undeleted or purged since its name was read.
       if (log === undefined || log.state === 'purged' || (!isDeleted && this.#isHidden(log) && !hasForksOnly)) continue;
+      if (log.scheduleOf !== undefined && !hasForksOnly) continue;
       if ((log.state === 'deleted') === isDeleted) logs.push(log);
     }
     // Callers continue after the last log of a page, so it must have one.
@@ -214,6 +223,10 @@ export class SystemCatalog implements Catalog {
     return this.#deadLetterLogs.find(sourceId);
   }
 
+  openSchedule(targetId: string): Promise<CatalogLog> {
+    return this.#scheduleLogs.open(targetId);
+  }
+
   async showStream(id: string): Promise<void> {
     await transact(this.#store, async () => {
       const stored = await this.#read(id);
@@ -229,13 +242,14 @@ export class SystemCatalog implements Catalog {
   }
 
   async change(name: string, settings: Partial<LogSettings>, options: ChangeOptions = {}): Promise<CatalogLog> {
+    refuseSchedule(name);
     requireSettings(settings);
     if (settings.compaction !== undefined) refuseDefault(name, `it cannot become compacted, so ${copyAdvice(name)}`);
     if (settings.archive !== undefined) refuseDefault(name, 'it cannot have an archive, so use another log');
     refuseDefault(name, 'change it with the settings of the nodes');
     return await this.#transact(options, async () => {
       const stored = await this.#require(name);
-      const { log, revision } = stored;
+      const { log } = stored;
       if (isChanged(stored, options)) {
         // Many workers may ask for the same settings at once.
         if (hasSettings(log.settings, settings)) return { result: log };
@@ -246,17 +260,16 @@ export class SystemCatalog implements Catalog {
       if (becomesCompacted(log, settings)) await requireCompactable(log, this.#store);
       if (startsArchiving(settings, log.settings)) await this.#with.requireBucket?.();
       const ofLetters = await this.#deadLetterLogs.retentionChange(log, changed.settings.retention);
+      const ofSchedule = await this.#scheduleLogs.change(log, changed.settings.replicas);
       return {
         result: changed,
-        transaction: {
-          if: [{ key: keys.log(log.id), modRevision: revision }, ...ofLetters.conditions],
-          do: [putLog(changed), ...ofLetters.operations],
-        },
+        transaction: transactionOf(joined([rewriting(stored, changed), ofLetters, ofSchedule])),
       };
     });
   }
 
   async delete(name: string, options: ChangeOptions = {}): Promise<DeletedLog> {
+    refuseSchedule(name);
     refuseDefault(name, 'it cannot be deleted. Trim it to remove its records');
     const { log, seals } = await this.#transact(options, async () => {
       const stored = await this.#require(name);
@@ -275,7 +288,13 @@ export class SystemCatalog implements Catalog {
       if (found === undefined || found.log.isCarrier || found.log.state === 'purged') {
         throw notFound(`with the id "${id}"`);
       }
-      const parts = { count: this.#count, names: this.#names, deadLetterLogs: this.#deadLetterLogs };
+      refuseSchedule(found.log.name);
+      const parts = {
+        count: this.#count,
+        names: this.#names,
+        deadLetterLogs: this.#deadLetterLogs,
+        scheduleLogs: this.#scheduleLogs,
+      };
       return await undeletion(found, as ?? found.log.name, options, { ...this.#with, ...parts });
     });
   }
@@ -292,7 +311,9 @@ export class SystemCatalog implements Catalog {
           `the log with the id "${id}" is not a deleted log "${name}": it was not purged`,
         );
       }
-      return { result: found.log, transaction: transactionOf(await urgentPurge(found, this.#with)) };
+      refuseSchedule(name);
+      const parts = [await urgentPurge(found, this.#with), await this.#scheduleLogs.purge(found.log)];
+      return { result: found.log, transaction: transactionOf(joined(parts)) };
     });
   }
 
@@ -404,4 +425,11 @@ function logOf(key: string): string | undefined {
 
 function refuseDefault(name: string, advice: string): void {
   if (name === defaultLog) throw new CatalogError('default-log', `"${name}" belongs to the cluster: ${advice}`);
+}
+
+function refuseSchedule(name: string): void {
+  const target = scheduleTargetOf(name);
+  if (target === undefined) return;
+  const message = `"${name}" has the schedule of "${target}", and changes only together with that log`;
+  throw new CatalogError('invalid', message, { field: 'log' });
 }

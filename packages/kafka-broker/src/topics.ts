@@ -1,4 +1,4 @@
-import { defaultLog, isLogName } from '@commitlog/api';
+import { defaultLog, isLogName, isStoredName } from '@commitlog/api';
 import type { NamedLogs, NameResolver } from '@commitlog/broker';
 import { traitsOf } from '@commitlog/broker';
 import { KafkaError } from '@commitlog/kafka';
@@ -39,7 +39,7 @@ export class Topics {
    *   happens before a topic is called unknown
    */
   async find(name: string, { isCurrent = false }: { readonly isCurrent?: boolean } = {}): Promise<Topic> {
-    requireTopicName(name);
+    if (!isTopicName(name)) throw invalidName(name);
     const found = await this.#names.resolve(name, isCurrent ? 'current' : 'confirmed').catch(throwDenial);
     if (found !== undefined) return this.#topicOf(found);
     throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic "${name}"`);
@@ -81,14 +81,18 @@ export class Topics {
   }
 }
 
-/** @throws KafkaError `INVALID_TOPIC_EXCEPTION` */
+/** For a new topic. @throws KafkaError `INVALID_TOPIC_EXCEPTION` */
 export function requireTopicName(name: string): void {
-  if (isTopicName(name)) return;
-  const shown = JSON.stringify(name.slice(0, 64));
-  const message = `expected a topic name such as "orders", found ${shown}: it has 1 to 249 letters, digits, "-", "_" and ".", begins with a letter, a digit or "_", and has no ".."`;
-  throw new KafkaError('INVALID_TOPIC_EXCEPTION', message);
+  if (!isTopicName(name) || !isLogName(name)) throw invalidName(name);
 }
 
+function invalidName(name: string): KafkaError {
+  const shown = JSON.stringify(name.slice(0, 64));
+  const message = `expected a topic name such as "orders", found ${shown}: it has 1 to 249 letters, digits, "-", "_" and ".", begins with a letter, a digit or "_", and has no ".."`;
+  return new KafkaError('INVALID_TOPIC_EXCEPTION', message);
+}
+
+/** Also that of a schedule log, which no list of topics includes. */
 function isTopicName(name: string): boolean {
-  return !name.includes('/') && isLogName(name);
+  return !name.includes('/') && isStoredName(name);
 }

@@ -19,7 +19,7 @@ import type {
   systemV1,
 } from '@commitlog/api/peer';
 import type { Tokens } from '@commitlog/auth/server';
-import { Broker, toApiError, withAddress, withCatalog } from '@commitlog/broker';
+import { Broker, type ScheduleStatus, toApiError, withAddress, withCatalog } from '@commitlog/broker';
 import type { Bucket } from '@commitlog/bucket';
 import { ClusterArchive, memberAsker, NodeLogs, probeSender, recoveryServices, sealSender } from '@commitlog/catalog';
 import type { Forwarding, Gossip, Identity, NodeAddresses, SystemGroup } from '@commitlog/cluster';
@@ -78,6 +78,7 @@ import type { LogRun } from '../observability/compaction-metrics.js';
 import type { StoredReplica } from '../observability/disk-space.js';
 import type { LogSample } from '../observability/log-activity.js';
 import type { Metrics } from '../observability/metrics.js';
+import { scheduleAlarms } from '../observability/schedules.js';
 import { batchBytesMaxUnder, foundingState, type LogLimits, nodeLogsSettings, nodeSettings } from './group-settings.js';
 
 export interface ClusterNodeComponents extends NodeComponents, LogLimits {
@@ -311,6 +312,11 @@ export class ClusterNode implements ClientServices {
     return await this.#nodeGroups.pendingLetters();
   }
 
+  /** The schedules that this node runs. */
+  get schedules(): readonly ScheduleStatus[] {
+    return [...this.broker.schedulers.statuses()];
+  }
+
   /** The logs that this node stores, for metrics. */
   *logSamples(): Generator<LogSample, void, undefined> {
     const { log: main, logs } = this;
@@ -411,7 +417,11 @@ export class ClusterNode implements ClientServices {
         clock,
         random,
         logger,
-        onLeader: () => wakeup.ring(),
+        onLeader: () => {
+          wakeup.ring();
+          this.broker.schedulers.checkSoon();
+        },
+        onLog: (changed) => this.broker.schedulers.note(changed),
         isClockTrusted: () => clocks.isTrusted,
         nodeCompaction: {
           onRun: (outcome, compacted) => {
@@ -489,7 +499,7 @@ export class ClusterNode implements ClientServices {
   }
 
   #newBroker(): Broker {
-    const { identity, log, system, features, liveness, forwarding, wakeup } = this.#parts;
+    const { identity, log, system, features, liveness, forwarding, wakeup, clocks } = this.#parts;
     const { security, metrics, clock, random, logger } = this.#with;
     return new Broker({
       ...{ self: identity.nodeId, main: log, features, forwarding, security, wakeup, clock, random, logger },
@@ -502,6 +512,8 @@ export class ClusterNode implements ClientServices {
       rateOf: (kind, subject) => this.logs.quotas.rateOf(kind, subject),
       observeThrottle: metrics.observeThrottle,
       createsLogs: this.#configuration['auto-create'],
+      confirmedMs: () => clocks.reachedMs,
+      isNeededByBackup: (schedule) => this.#cuts.needs(schedule),
     });
   }
 
@@ -542,6 +554,7 @@ export class ClusterNode implements ClientServices {
     alarms.add(() => [...this.#with.quarantine.alarms(), ...check.alarms(), ...processorAlarms(host.lateness)]);
     alarms.add(() => [...logs.sealer.alarms, ...logs.catchUp.alarms(), ...backgroundAlarms(logs.replicas)]);
     alarms.add(() => [...logs.zoneAlarms, ...logs.restoreAlarms, ...archiveAlarms(logs)]);
+    alarms.add(() => scheduleAlarms(this.schedules));
     alarms.add(() => (system.isLeader ? this.groups.transactionHealth.alarms() : []));
     return alarms;
   }

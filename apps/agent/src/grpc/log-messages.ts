@@ -68,9 +68,10 @@ function appendOptionsOf({
   isTransactional,
   needsPrevious,
   allowsMovedKeys,
+  mayChangeCrons,
 }: logV1.AppendRequest): AppendOptions {
   const expectedOffset = offset === undefined ? undefined : requireOffset(offset);
-  return { group, expectedOffset, registersProducer, isTransactional, needsPrevious, allowsMovedKeys };
+  return { group, expectedOffset, registersProducer, isTransactional, needsPrevious, allowsMovedKeys, mayChangeCrons };
 }
 
 function appendedOf({ baseOffset, term, appendTime, isDuplicate }: Appended): logV1.Appended {

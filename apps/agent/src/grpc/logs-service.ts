@@ -115,6 +115,13 @@ export function logsService(components: LogsServiceComponents): Handlers<typeof 
       return { found, allPartitions };
     },
 
+    async listSchedules(request, context) {
+      const page = await broker.session(context).listSchedules(request).catch(withLeader);
+      const bytes = page.entries.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
+      await broker.throttle('grpcRead', context).pass(bytes);
+      return page;
+    },
+
     async createPartitionedLog(request, context) {
       const { name, partitions: count, hash, contentType, refusesOrdinaryLogs, force: isForced } = request;
       const wanted = { count, hash, contentType, refusesOrdinaryLogs, settings: settingsOf(request) };

@@ -1,7 +1,7 @@
 import type { CallObserver } from '@commitlog/api';
 import { replicationAlarms } from '@commitlog/api';
 import type { AuditTrail, ServerTls } from '@commitlog/auth/server';
-import type { NodeLogs, ThrottleObserver, WaitObserver } from '@commitlog/broker';
+import type { NodeLogs, ScheduleStatus, ThrottleObserver, WaitObserver } from '@commitlog/broker';
 import type { Alarm, Followers, Gossip, NodeLiveness, SystemGroup } from '@commitlog/cluster';
 import type { GroupCoordinator, GroupLag, PendingLetters } from '@commitlog/groups';
 import type { EndedRequest } from '@commitlog/http';
@@ -26,6 +26,7 @@ import {
   registerThrottleMetrics,
   registerWaitMetrics,
 } from './request-metrics.js';
+import { registerScheduleMetrics } from './schedules.js';
 import { type Samples, ScrapedMetrics } from './scraped-metrics.js';
 import type { TraceStreams } from './trace-streams.js';
 import { registerTransactionMetrics } from './transaction-metrics.js';
@@ -39,6 +40,7 @@ export interface MeasuredNode {
   readonly groups: Pick<GroupCoordinator, 'transactionHealth'>;
   readonly gossip: Pick<Gossip, 'membership'>;
   readonly liveness: Pick<NodeLiveness, 'mayAnswer'>;
+  readonly schedules: readonly ScheduleStatus[];
   readonly followers: Pick<Followers, 'outOfSync'>;
   readonly disk: Pick<DiskBudget, 'forecast'>;
   readonly alarms: readonly Alarm[];
@@ -103,6 +105,7 @@ export class Metrics {
     registerBackgroundMetrics(this.registry, () => node()?.logs.replicas);
     registerArchiveMetrics(this.registry, () => node()?.logs);
     registerTransactionMetrics(this.registry, node);
+    registerScheduleMetrics(this.registry, () => node()?.schedules);
     this.observeHttp = registerHttpMetrics(this.registry);
     this.observeSync = registerSyncMetrics(this.registry);
     registerDiskSpaceMetrics(this.registry, () => node()?.disk.forecast.outlook);

@@ -9,6 +9,7 @@ export type NameKind = 'log' | 'group';
 const groupPrefix = 'group:';
 /** As in `@commitlog/api`, which this package does not depend on. */
 const partitionsMax = 1024;
+const scheduleEnd = '..schedule';
 const deadLetterEnd = /(\.[0-9a-f]{8}(-\d)?)?\.dead$/;
 
 /** Reads the name in a rule. `group:billing` names only the group. */
@@ -25,6 +26,19 @@ export function groupRuleName(group: string): string {
 /** The name of the source of a dead-letter log: `orders` for `orders.dead`. Other names stay. */
 export function formerSourceOf(name: string): string {
   return name.replace(deadLetterEnd, '');
+}
+
+/**
+ * The logs that lend their permissions to a schedule log: `orders` and `orders/0` for
+ * `orders..schedule`. Either is enough here. Once the broker knows which kind of log `orders` is,
+ * it checks that one, or all its partitions.
+ *
+ * @returns `undefined` for any other name
+ */
+export function scheduleTargetsOf(log: string): readonly [plain: string, partition: string] | undefined {
+  if (!log.endsWith(scheduleEnd)) return undefined;
+  const target = log.slice(0, -scheduleEnd.length);
+  return [target, `${target}/0`];
 }
 
 /** The partitioned log of a partition or its dead letters: `orders` for `orders/3.dead`. */

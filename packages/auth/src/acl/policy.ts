@@ -4,7 +4,7 @@ import type { GiveWay } from '../give-way.js';
 import { anonymous } from '../principal.js';
 import { Recent } from '../recent.js';
 import { type AccessModel, denyingByDefault, readModel } from './model-file.js';
-import { type NameKind, partitionedLogOf } from './names.js';
+import { type NameKind, partitionedLogOf, scheduleTargetsOf } from './names.js';
 import { linesMax, type PolicyLine, readPolicy } from './policy-file.js';
 import { Roles } from './roles.js';
 
@@ -96,6 +96,11 @@ export class Policy {
   /** `join` is always about a group. */
   decide(subject: string, action: string, name: string, kind: NameKind = 'log'): Decision {
     const request: Request = { subject, action, kind: action === 'join' ? 'group' : kind };
+    const targets = request.kind === 'log' ? scheduleTargetsOf(name) : undefined;
+    if (targets !== undefined) {
+      const decisions = targets.map((target) => this.decide(subject, action, target));
+      return decisions.find(({ isAllowed }) => isAllowed) ?? decisions[0]!;
+    }
     const decision = this.#decideByRules(request, name);
     return action === 'describe' && decision.line === undefined ? this.#impliedDescribe(request, name) : decision;
   }

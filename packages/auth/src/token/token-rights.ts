@@ -1,5 +1,5 @@
 import { includesLog, isGroupPattern, isLogPattern } from '../acl/log-pattern.js';
-import type { NameKind } from '../acl/names.js';
+import { type NameKind, scheduleTargetsOf } from '../acl/names.js';
 
 /**
  * What a token allows at most. The policy must allow it to the token's subject, too. So a token
@@ -31,6 +31,8 @@ const valuesMax = 32;
 /** Whether a token's rights include an action on a log or group. */
 export function hasRight(rights: TokenRights, action: string, log: string, kind: NameKind = 'log'): boolean {
   const { logs, allow, join, adminGroups } = rights;
+  const targets = kind === 'log' && action !== 'join' ? scheduleTargetsOf(log) : undefined;
+  if (targets !== undefined) return targets.some((target) => hasRight(rights, action, target));
   if (kind === 'group' && action === 'admin' && adminGroups?.some((pattern) => includesLog(pattern, log))) return true;
   // The policy derives `describe` from either action, so the token's limits on both apply to it.
   if (kind === 'group' && action === 'describe' && allow === undefined) {

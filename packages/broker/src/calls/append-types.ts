@@ -36,6 +36,8 @@ export interface AppendOptions {
   readonly needsPrevious?: boolean | undefined;
   /** Also appends keys that have left this partition, for clients that cannot choose another. */
   readonly allowsMovedKeys?: boolean | undefined;
+  /** Only from another node, for a schedule log: its client has `admin`. */
+  readonly mayChangeCrons?: boolean | undefined;
 }
 
 /** Where a batch is, once a quorum has synced it. */

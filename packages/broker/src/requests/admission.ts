@@ -10,6 +10,7 @@ import type { EventSources } from '../routing/log-events.js';
 import type { LogRouter } from '../routing/log-router.js';
 import type { Appender, LocalAppender, Logs, WantedLog } from '../routing/routes.js';
 import { isSettled, settled } from '../routing/settling.js';
+import type { ScheduleAdmission, ScheduleTerms } from '../schedules/schedule-admission.js';
 import { MisplacedKeys, type MisplacedKeysComponents } from './misplaced-keys.js';
 import { MovedKeys } from './moved-keys.js';
 import type { PlacementChecks } from './placement-checks.js';
@@ -19,12 +20,14 @@ export interface AdmissionComponents extends EventSources, MisplacedKeysComponen
   readonly placements: Pick<PlacementChecks, 'noteWrite'>;
   readonly logs: Logs;
   readonly router: LogRouter;
+  readonly scheduleAdmission: Pick<ScheduleAdmission, 'refusalOf'>;
   readonly uses: Pick<StreamUses, 'use'>;
 }
 
 interface BatchKind {
   readonly isRequest?: boolean;
   readonly allowsMovedKeys?: boolean | undefined;
+  readonly scheduleTerms?: ScheduleTerms | undefined;
 }
 
 /**
@@ -105,11 +108,15 @@ export class Admission {
   admit<Result>(
     appender: LocalAppender,
     batch: Buffer,
-    { isRequest, allowsMovedKeys }: BatchKind,
+    { isRequest, allowsMovedKeys, scheduleTerms }: BatchKind,
     append: (refusalIfNew: ApiError | undefined) => Promise<Result>,
   ): Promise<Result> {
     const { log } = appender;
-    const { uses, placements } = this.#with;
+    const { uses, placements, scheduleAdmission } = this.#with;
+    if (log.scheduleOf !== undefined) {
+      if (scheduleTerms?.isScheduler === false) requireContentType(scheduleTerms.rules, batch);
+      return append(scheduleAdmission.refusalOf(log, recordsOf(batch), scheduleTerms));
+    }
     // A request has named its type, and its body was parsed to cut it into records.
     if (!isRequest) requireContentType(log, batch);
     uses.use(log);
@@ -161,7 +168,7 @@ function missingKey({ name, settings }: CatalogLog, batch: Buffer): ApiError | u
  *
  * @throws ApiError `INVALID_REQUEST` if the log takes only JSON, and a value is something else
  */
-export function requireContentType({ name, stream }: CatalogLog, batch: Buffer): void {
+export function requireContentType({ name, stream }: Pick<CatalogLog, 'name' | 'stream'>, batch: Buffer): void {
   if (stream === undefined || !isJson(stream.contentType)) return;
   for (const record of recordsOf(batch)) {
     if (isTombstone(record)) continue;

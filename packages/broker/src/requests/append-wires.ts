@@ -85,7 +85,7 @@ export function markerWire({ channel, settings, release }: ForwardedCall): Appen
 }
 
 function requestOf({ log, logId, batch, options = {} }: ForwardedBatch): logV1.AppendRequest {
-  const { group, registersProducer, isTransactional, needsPrevious, allowsMovedKeys } = options;
+  const { group, registersProducer, isTransactional, needsPrevious, allowsMovedKeys, mayChangeCrons } = options;
   const expectedOffset = options.expectedOffset === undefined ? undefined : BigInt(options.expectedOffset);
   return {
     log,
@@ -96,6 +96,7 @@ function requestOf({ log, logId, batch, options = {} }: ForwardedBatch): logV1.A
     isTransactional,
     needsPrevious,
     allowsMovedKeys,
+    mayChangeCrons,
     expectedOffset,
   };
 }

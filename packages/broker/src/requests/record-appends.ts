@@ -1,8 +1,16 @@
+import { scheduleTargetOf } from '@commitlog/api';
 import { subjectOf } from '@commitlog/auth/server';
 import type { AppendChain, AppendOptions as ReplicaOptions } from '@commitlog/replicated-log';
 import { type AppendPolicy, policies } from '../append/policy.js';
 import type { Obstacle } from '../append/wait.js';
-import type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerRequest } from '../calls/append-types.js';
+import type {
+  AppendCall,
+  Appended,
+  AppendOptions,
+  ProducerAnswer,
+  ProducerRequest,
+  WaitReason,
+} from '../calls/append-types.js';
 import type { Caller } from '../calls/call.js';
 import { traitsOf } from '../calls/log-traits.js';
 import { ledBy } from '../routing/errors.js';
@@ -10,6 +18,7 @@ import type { LogLeaders } from '../routing/log-leaders.js';
 import type { LogPeer } from '../routing/log-peer.js';
 import type { LogRouter } from '../routing/log-router.js';
 import type { Appender, LocalAppender, Target } from '../routing/routes.js';
+import type { ScheduleAdmission, ScheduleTerms } from '../schedules/schedule-admission.js';
 import type { Admission } from './admission.js';
 import type { ForwardedBatch } from './append-wires.js';
 import { EarlyBatch, type EarlyBatchComponents } from './early-batch.js';
@@ -29,6 +38,7 @@ import { RoutedAppend } from './routed-append.js';
 export interface RecordAppendComponents extends EarlyBatchComponents {
   readonly router: LogRouter;
   readonly admission: Admission;
+  readonly scheduleAdmission: Pick<ScheduleAdmission, 'termsOf'>;
   readonly attempts: OpenAttempts;
   readonly leaders: Pick<LogLeaders, 'successorOf'>;
   /** Whether this node gives up its leaderships, because it stops. */
@@ -46,6 +56,8 @@ export interface SessionContext {
 /** How the records of a session reach a replica or another node. */
 abstract class RecordAppend<Result> extends RoutedAppend<Result> {
   protected readonly session: SessionContext;
+  /** Only for a batch to a schedule log, after its search. */
+  protected scheduleTerms: ScheduleTerms | undefined;
 
   constructor(log: string, call: AppendCall, session: SessionContext) {
     super(log, call, session.caller, session.components.admission);
@@ -79,20 +91,25 @@ abstract class RecordAppend<Result> extends RoutedAppend<Result> {
   ): Promise<Appended> {
     const { replica, expectedMetadata } = appender;
     const subject = ownerOf(this.caller.principal, group);
-    return this.admission.admit(appender, batch, { allowsMovedKeys }, (refusalIfNew) => {
-      const options = {
-        subject,
-        expectedOffset,
-        expectedMetadata,
-        refusalIfNew,
-        registersProducer,
-        isTransactional,
-        beginsAnywhere,
-        chain,
-        signal,
-      };
-      return appendToReplica(replica, batch, options, this.session.components.leaders);
-    });
+    return this.admission.admit(
+      appender,
+      batch,
+      { allowsMovedKeys, scheduleTerms: this.scheduleTerms },
+      (refusalIfNew) => {
+        const options = {
+          subject,
+          expectedOffset,
+          expectedMetadata,
+          refusalIfNew,
+          registersProducer,
+          isTransactional,
+          beginsAnywhere,
+          chain,
+          signal,
+        };
+        return appendToReplica(replica, batch, options, this.session.components.leaders);
+      },
+    );
   }
 }
 
@@ -124,6 +141,18 @@ export class BatchAppend extends RecordAppend<Appended> {
     }
   }
 
+  override known(): Appender | undefined {
+    return scheduleTargetOf(this.log) === undefined ? super.known() : undefined;
+  }
+
+  override async search(onWait: (reason: WaitReason) => void): Promise<Appender> {
+    const appender = await super.search(onWait);
+    if (scheduleTargetOf(this.log) === undefined) return appender;
+    const { scheduleAdmission } = this.session.components;
+    this.scheduleTerms = await scheduleAdmission.termsOf(this.log, appender, this.caller, this.#options);
+    return appender;
+  }
+
   override streamTo(node: string): ForwardingStream | undefined {
     return this.session.forwarder.streamTo(node);
   }
@@ -134,7 +163,7 @@ export class BatchAppend extends RecordAppend<Appended> {
       return this.appendHere(appender, batch, this.#options, { chain, beginsAnywhere: this.#early?.beginAttempt() });
     }
     this.requireStaying(appender);
-    const options = { ...this.#options, needsPrevious: isChained };
+    const options = { ...this.#options, needsPrevious: isChained, mayChangeCrons: this.scheduleTerms?.mayChangeCrons };
     const passed = { log: this.log, logId: this.wanted.logId, batch, isRepeatable: this.hasProducer, options };
     return this.session.forwarder.passOn(appender, passed, this.caller);
   }

@@ -13,7 +13,7 @@ import type { Logs } from './routes.js';
 
 export interface LogLocationsComponents {
   readonly logs: Logs;
-  readonly router: Pick<LogRouter, 'wouldCreate' | 'appendError'>;
+  readonly router: Pick<LogRouter, 'wouldCreate' | 'appendError' | 'createSchedule'>;
   readonly clock: Clock;
 }
 
@@ -84,7 +84,7 @@ class Search {
       await refusePartitioned(name, this.#caller, this.#logs.catalog);
       new Permissions(this.#caller).requireUser(name, isForAppend ? 'produce' : 'consume');
     }
-    const entry = await this.#find(name);
+    const entry = (await this.#find(name)) ?? (await this.#with.router.createSchedule(name, this.#caller));
     if (entry !== undefined && entry.log.state !== 'created') return this.#locationOf(entry);
     if (entry === undefined && !this.#with.router.wouldCreate(name, this.#caller)) throw await this.#missingLog(name);
     const reserved = entry === undefined && (await reservedName(name, this.#logs.catalog));

@@ -37,6 +37,10 @@ export class LogPeer {
     this.release = () => release(this.#isReading);
   }
 
+  listSchedules(request: logsV1.ListSchedulesRequest): Promise<logsV1.ListSchedulesResponse> {
+    return this.#channel.client(logsV1.LogsDefinition).listSchedules(request, this.#settings);
+  }
+
   /** @returns the offset of the record */
   async appendValue(log: string, value: Uint8Array): Promise<number> {
     const record = { value, offset: 0n, term: 0n, type: 0 };

@@ -1,4 +1,4 @@
-import { ApiError } from '@commitlog/api';
+import { ApiError, scheduleTargetOf } from '@commitlog/api';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from '@commitlog/catalog';
 import { isPlaced, mayLackSeal, memberOf } from '@commitlog/catalog';
 import type { Forwarding } from '@commitlog/cluster';
@@ -9,11 +9,13 @@ import type { Clock, Wakeup } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';
 import { withCatalog } from '../calls/catalog-errors.js';
 import { traitsOf } from '../calls/log-traits.js';
+import { Permissions } from '../calls/permissions.js';
 import { isMissing, isNoAnswer, ledBy, unstored } from './errors.js';
 import { LogPeer } from './log-peer.js';
 import { missingLog } from './missing-log.js';
 import { NameWatch } from './name-watch.js';
 import type { Answers, Appender, LocalAppender, LocatedLog, Logs, Target, WantedLog } from './routes.js';
+import { createSchedule, findTarget } from './schedule-targets.js';
 
 export interface LogRouterComponents {
   /** The id of this node. */
@@ -84,7 +86,8 @@ export class LogRouter {
     const current = { isCurrent: true, asksLeader, hasForksOnly };
     return await withCatalog(async () => {
       const known = isCurrent || asksLeader ? undefined : await catalog.find(name, { hasForksOnly });
-      const entry = isEnough(known, logId) ? known : await catalog.find(name, current);
+      let entry = isEnough(known, logId) ? known : await catalog.find(name, current);
+      if (logId === undefined) entry ??= await this.createSchedule(name, caller);
       if (entry === undefined) throw await missingLog(name, caller, catalog);
       if (!isMeant(entry, logId)) {
         const message = `the log "${name}" has the id "${entry.log.id}", expected "${logId}": it was created again, or restored from a backup`;
@@ -128,9 +131,18 @@ export class LogRouter {
   }
 
   /** As {@link locate}. Another node may read the source of a fork here. */
-  locateForRead(name: string, caller: Caller, wanted: WantedLog): Promise<LocatedLog> {
+  async locateForRead(name: string, caller: Caller, wanted: WantedLog): Promise<LocatedLog> {
     const hasForksOnly = wanted.hasForksOnly === true || caller.timesForwarded > 0;
-    return this.locate(name, caller, { ...wanted, hasForksOnly });
+    const found = await this.locate(name, caller, { ...wanted, hasForksOnly });
+    if (found.log.scheduleOf !== undefined) await this.#requireTargetReader(name, caller);
+    return found;
+  }
+
+  /** As `createSchedule`. Only the first node knows the permissions of the caller. */
+  async createSchedule(name: string, caller: Caller): Promise<CatalogEntry | undefined> {
+    const { logs, createsLogs } = this.#with;
+    if (caller.timesForwarded > 0) return undefined;
+    return await createSchedule(name, new Permissions(caller), { catalog: logs.catalog, createsTarget: createsLogs });
   }
 
   /**
@@ -139,7 +151,7 @@ export class LogRouter {
    */
   wouldCreate(name: string, { timesForwarded, mayUse }: Caller): boolean {
     const { createsLogs = false } = this.#with;
-    return createsLogs && timesForwarded === 0 && mayUse(name, ['produce']);
+    return createsLogs && timesForwarded === 0 && scheduleTargetOf(name) === undefined && mayUse(name, ['produce']);
   }
 
   /**
@@ -307,6 +319,14 @@ export class LogRouter {
         release(isLeft);
       },
     });
+  }
+
+  /** A caller that may not read the schedule by its name only asks where it is, or how large. */
+  async #requireTargetReader(name: string, caller: Caller): Promise<void> {
+    const permissions = new Permissions(caller);
+    if (caller.timesForwarded > 0 || caller.principal.kind === 'node' || !permissions.may('consume', name)) return;
+    const targetName = scheduleTargetOf(name)!;
+    permissions.requireAll('consume', (await findTarget(targetName, this.#with.logs.catalog)) ?? { name: targetName });
   }
 
   async #call<T>(peer: LogPeer, call: Answers<T>['there']): Promise<T> {

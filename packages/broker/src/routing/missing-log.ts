@@ -1,4 +1,4 @@
-import { ApiError, defaultLog, lettersNameOf, partitionName, sourceNameOf } from '@commitlog/api';
+import { ApiError, defaultLog, lettersNameOf, partitionName, scheduleTargetOf, sourceNameOf } from '@commitlog/api';
 import type { Catalog, PartitionedLog } from '@commitlog/catalog';
 import { isForksOnly, parsePartition, partitionsText } from '@commitlog/catalog';
 import { editDistance } from '@commitlog/runtime';
@@ -33,6 +33,12 @@ export async function missingLog(
   const notFound = (message: string): ApiError => new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
   // Only the first node knows which names the client may see.
   if (timesForwarded > 0) return notFound(`there is no log "${name}"`);
+  const target = scheduleTargetOf(name);
+  if (target !== undefined) {
+    const exists = (await catalog.find(target)) ?? (await catalog.partitioned.find(target));
+    if (exists) return notFound(`nothing was ever scheduled in "${target}"`);
+    return await missingLog(target, { mayUse, timesForwarded }, catalog);
+  }
   const reserved = mayUse(name, anyAction) ? await reservedName(name, catalog) : undefined;
   if (reserved !== undefined) return reserved;
   if (mayUse(name, anyAction) && (await isBeingRestored(name, catalog))) {

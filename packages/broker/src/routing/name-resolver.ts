@@ -3,6 +3,7 @@ import { partitionedNameOf } from '@commitlog/catalog';
 import { withCatalog } from '../calls/catalog-errors.js';
 import { traitsOf } from '../calls/log-traits.js';
 import { type LogName, namesIn, type Permissions } from '../calls/permissions.js';
+import { createSchedule } from './schedule-targets.js';
 
 /** What a name stands for: the partitions of a partitioned log, or one log. */
 export interface NamedLogs extends LogName {
@@ -39,9 +40,11 @@ export class NameResolver {
     return owner && [name, owner].some((each) => this.#permissions.may('any', each)) ? named(owner) : undefined;
   }
 
-  /** As {@link find}, but a missing permission is a denial, which is audited. */
+  /** As {@link find}, but a denial is thrown and audited, and a producer creates a schedule log. */
   async resolve(name: string, freshness: Freshness): Promise<NamedLogs | undefined> {
-    const owner = await this.ownerOf(name, freshness);
+    const owner =
+      (await this.ownerOf(name, freshness)) ??
+      (await createSchedule(name, this.#permissions, { catalog: this.#catalog }))?.log;
     try {
       this.#permissions.requireKnown(name, owner);
     } catch (error) {

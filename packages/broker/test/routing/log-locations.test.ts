@@ -21,7 +21,11 @@ function given(leaders: Readonly<Record<string, readonly [string, number]>> = {}
     return leader && { member: { appliedIndex: 1, leader: memberId(leader, 'disk'), status: { term } } };
   };
   const logs = { catalog, replicas: { openReplicaOf }, hasCatalogLeader: true };
-  const router = { wouldCreate: () => false, appendError: (error: unknown) => error };
+  const router = {
+    wouldCreate: () => false,
+    appendError: (error: unknown) => error,
+    createSchedule: async () => undefined,
+  };
   const locate = (names: string[], options: { isForAppend: boolean }) =>
     locateLogs(names, context, options, { logs: logs as never, router, clock });
   return { catalog, clock, logs, locate };
@@ -62,7 +66,11 @@ it('locates all partitions for a user of one, and audits only the other denials'
     return isAllowed;
   };
   const logs = { catalog: system.catalog, replicas: { openReplicaOf: () => undefined } };
-  const router = { wouldCreate: () => false, appendError: (error: unknown) => error };
+  const router = {
+    wouldCreate: () => false,
+    appendError: (error: unknown) => error,
+    createSchedule: async () => undefined,
+  };
   const components = { logs: logs as never, router, clock: new SimulatedClock() };
   const locate = async (names: string[], isForAppend: boolean) =>
     codesOf(await system.result(locateLogs(names, { ...context, mayUse }, { isForAppend }, components)));

@@ -69,7 +69,13 @@ export async function servicesOfLeader(nodes: LogNodes, log: CatalogLog, store: 
   };
   const broker = brokerWith(parts);
   const router = new LogRouter({ ...parts, liveness: { isDown: () => false } } as never);
-  const admission = new Admission({ ...parts, router, uses: { use() {} }, placements: { noteWrite: () => undefined } });
+  const admission = new Admission({
+    ...parts,
+    router,
+    uses: { use() {} },
+    placements: { noteWrite: () => undefined },
+    scheduleAdmission: { refusalOf: () => undefined },
+  });
   const scheduler = new AppendScheduler({ ...parts, router });
   const requests = new LogRequests({ ...parts, router, admission, scheduler } as never);
   return { broker, session: broker.session(caller), admission, requests };

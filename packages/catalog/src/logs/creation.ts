@@ -47,7 +47,7 @@ interface CreationComponents extends LookupComponents, SettingsComponents {
 }
 
 /** What the creator of a log chooses. */
-interface WantedLog extends Pick<CatalogLog, 'name' | 'stream' | 'deadLettersOf' | 'partition'> {
+interface WantedLog extends Pick<CatalogLog, 'name' | 'stream' | 'deadLettersOf' | 'scheduleOf' | 'partition'> {
   readonly settings: Partial<LogSettings>;
 }
 

@@ -9,6 +9,7 @@ import {
   putLog,
   readDeadLetterLogs,
   readEntry,
+  readSchedule,
   type StoredEntry,
   type StoredLog,
 } from '../records/catalog-records.js';
@@ -36,7 +37,7 @@ export interface Deletion {
 }
 
 /**
- * Plans to delete a log together with its dead letters.
+ * Plans to delete a log together with its dead letters and its schedule.
  *
  * @param stored as this node's copy of the catalog has it
  */
@@ -45,11 +46,13 @@ export async function deletion(stored: StoredEntry, components: DeletionComponen
   const nowMs = latestMs?.() ?? clock.wallMs();
   const letters = await readDeadLetterLogs(store, stored.log);
   const links = letters.length > 0 && { deadLetterLogs: letters.map(({ log }) => log.id) };
+  const schedule = await readSchedule(store, stored.log);
   const entries = [
     { ...stored, log: { ...stored.log, ...links } },
     ...letters
       .filter(({ log }) => isLive(log))
       .map((each) => ({ ...each, log: { ...each.log, isDeletedWithSource: true } })),
+    ...(schedule === undefined ? [] : [schedule]),
   ];
   const parts = await Promise.all(entries.map((entry) => deletionOfOne(entry, nowMs, components)));
   return {

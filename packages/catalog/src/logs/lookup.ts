@@ -1,4 +1,4 @@
-import { defaultLog, isLogName } from '@commitlog/api';
+import { defaultLog, isStoredName } from '@commitlog/api';
 import type { SystemStore } from '@commitlog/cluster';
 import type { Clock } from '@commitlog/runtime';
 import {
@@ -117,7 +117,7 @@ export class Lookup {
   async #askLeader(name: string): Promise<CatalogEntry | undefined> {
     const { store } = this.#with;
     // The store refuses a very long key.
-    const id = isLogName(name) ? await store.get(keys.name(name), currentRecord) : undefined;
+    const id = isStoredName(name) ? await store.get(keys.name(name), currentRecord) : undefined;
     const log = id && (await readCurrentLog(store, textOf(id.value)))?.log;
     // It may have been deleted or renamed between the two reads.
     if (log?.name !== name || log.state !== 'active') return undefined;

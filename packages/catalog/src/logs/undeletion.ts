@@ -9,19 +9,21 @@ import { type DeletionComponents, isDeleted, rewriting, undeleted } from './dele
 import type { LogCount } from './log-count.js';
 import type { LogNames } from './log-names.js';
 import { renamed, unreserved } from './reserved-names.js';
+import type { ScheduleLogs } from './schedule-logs.js';
 
 interface UndeletionComponents extends DeletionComponents {
   readonly count: LogCount;
   readonly names: LogNames;
   readonly deadLetterLogs: DeadLetterLogs;
+  readonly scheduleLogs: ScheduleLogs;
 }
 
-/** Plans to bring back a log with its dead letters. @throws CatalogError */
+/** Plans to bring back a log with its dead letters and its schedule. @throws CatalogError */
 export async function undeletion(
   stored: StoredEntry,
   name: string,
   options: NameOptions,
-  { store, clock, count, names, deadLetterLogs }: UndeletionComponents,
+  { store, clock, count, names, deadLetterLogs, scheduleLogs }: UndeletionComponents,
 ): Promise<Plan<CatalogLog>> {
   const { log: old } = stored;
   if (!isDeleted(old)) {
@@ -40,6 +42,7 @@ export async function undeletion(
   const { isDeletedWithSource: _, ...log } = undeleted(await renamed(store, old, name));
   const naming = hasName ? await unreserved(store, log) : await names.naming(log, options);
   const parts = [naming, rewriting(stored, log), await deadLetterLogs.undeletion(log)];
+  parts.push(await scheduleLogs.undeletion(log, old.name, options));
   const key = isForksOnly(old) ? keys.name(old.name) : keys.deleted(old);
   if (!hasName) parts.push({ conditions: [], operations: [{ kind: 'delete', key }] });
   return { result: log, transaction: transactionOf(joined(parts)) };

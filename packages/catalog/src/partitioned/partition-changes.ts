@@ -7,6 +7,7 @@ import { contentTypeOf, type DeletionComponents, deletion, isLive, rewriting, un
 import type { LogNames } from '../logs/log-names.js';
 import { becomesCompacted, mergedSettings, requireCompactable, requireCompatible } from '../logs/log-settings.js';
 import { urgentPurge } from '../logs/purges.js';
+import type { ScheduleLogs } from '../logs/schedule-logs.js';
 import { CatalogError } from '../records/catalog-error.js';
 import {
   findStored,
@@ -16,6 +17,7 @@ import {
   prefixes,
   putLog,
   readEntry,
+  readSchedule,
   type StoredEntry,
 } from '../records/catalog-records.js';
 import type { CatalogLog, LogPartition, LogSettings, PartitionedLog } from '../records/catalog-types.js';
@@ -26,6 +28,7 @@ export interface PartitionChangesComponents extends DeletionComponents {
   readonly names: LogNames;
   readonly creation: Creation;
   readonly deadLetterLogs: DeadLetterLogs;
+  readonly scheduleLogs: ScheduleLogs;
 }
 
 interface PartitionChange extends Part {
@@ -87,6 +90,7 @@ export class PartitionChanges {
     const isOwn = owner?.log.partition?.of === all.id;
     if (task.kind === 'adopt') {
       requireAdoptable(owner?.log, name, all);
+      if ((await readSchedule(store, owner!.log)) !== undefined) throw notAdoptable(name, 'it has its own schedule');
       return { conditions: [{ key: keys.log(owner!.log.id), modRevision: owner!.revision }], operations: [] };
     }
     if (isOwn) return nothing;
@@ -138,6 +142,15 @@ export class PartitionChanges {
       case 'purge':
         return await this.#purge(all, index);
     }
+  }
+
+  /** Plans a task for the schedule log that all partitions share. Call it in the first step. */
+  async planSchedule(all: PartitionedLog, task: Task): Promise<Part> {
+    const { scheduleLogs } = this.#with;
+    if (task.kind === 'change') return await scheduleLogs.change(all, all.settings.replicas);
+    if (task.kind === 'delete') return await scheduleLogs.deletion(all);
+    if (task.kind === 'undelete') return await scheduleLogs.undeletion(all, task.formerName ?? all.name, task);
+    return task.kind === 'purge' ? await scheduleLogs.purge(all) : nothing;
   }
 
   /** A partition that was replaced has several logs. Each step purges one of them. */
@@ -200,8 +213,7 @@ function isCreatedBy({ kind }: Task, all: PartitionedLog, index: number): boolea
 }
 
 function requireAdoptable(log: CatalogLog | undefined, name: string, all: PartitionedLog): void {
-  const refusal = (why: string): CatalogError =>
-    new CatalogError('invalid', `"${name}" cannot become a partition, because ${why}`, { field: 'name' });
+  const refusal = (why: string): CatalogError => notAdoptable(name, why);
   if (log === undefined || !isLive(log)) throw refusal('it was deleted');
   const { fork, ttlSeconds, expiresAtMs } = log.stream ?? {};
   if (fork !== undefined) throw refusal('it is a fork');
@@ -212,4 +224,8 @@ function requireAdoptable(log: CatalogLog | undefined, name: string, all: Partit
   }
   const [type, wanted] = [contentTypeOf(log), contentTypeOf(wantedPartition(all, 0))].map((each) => mediaTypeOf(each));
   if (type !== wanted) throw refusal(`it has the type ${type}, and the first partition has ${wanted}`);
+}
+
+function notAdoptable(name: string, why: string): CatalogError {
+  return new CatalogError('invalid', `"${name}" cannot become a partition, because ${why}`, { field: 'name' });
 }

@@ -1,3 +1,4 @@
+import { scheduleNameOf } from '@commitlog/api';
 import { pagesOf } from '@commitlog/cluster';
 import type { LogNamesComponents } from '../logs/log-names.js';
 import { changedSettings, hasSettings, requireName, requireSettings, startsArchiving } from '../logs/log-settings.js';
@@ -32,7 +33,7 @@ import {
 } from '../records/partitioned-records.js';
 import { decodeSeal, type PendingSeal, sealKey } from '../records/pending-seals.js';
 import { ReadCache } from '../records/read-cache.js';
-import { attemptsMax, contended, transact, transactionOf } from '../records/transact.js';
+import { attemptsMax, contended, joined, transact, transactionOf } from '../records/transact.js';
 import { requireGrowable } from './growth-rules.js';
 import { chosenPlacement, keyPlacementOf } from './key-placement.js';
 import { PartitionChanges } from './partition-changes.js';
@@ -219,7 +220,8 @@ export class PartitionedLogs implements PartitionedCatalog {
     for await (const { entries } of pagesOf(range, this.#with)) {
       for (const stored of entries.map(decodePartitioned)) {
         if (stored.task !== undefined || (await this.#hasLogs(stored.log))) continue;
-        await this.#with.store.transact(transactionOf(recordChange(stored, undefined)));
+        const ofSchedule = await this.#with.scheduleLogs.deletion(stored.log);
+        await this.#with.store.transact(transactionOf(joined([recordChange(stored, undefined), ofSchedule])));
       }
     }
   }
@@ -260,17 +262,18 @@ export class PartitionedLogs implements PartitionedCatalog {
     return log;
   }
 
-  /** @returns whether the partitions and their dead-letter logs were sealed in time */
+  /** @returns whether the partitions, their dead-letter logs and the schedule were sealed in time */
   async #seal({ id, name }: PartitionedLog): Promise<boolean> {
     const { store, completeSeal } = this.#with;
     const complete = async (seal: PendingSeal): Promise<boolean | undefined> => {
       const log = (await readEntry(store, seal.log, known))?.log;
       const source = log?.deadLettersOf === undefined ? log : (await readEntry(store, log.deadLettersOf, known))?.log;
-      return source?.partition?.of !== id || (await completeSeal?.(seal));
+      return (source?.partition?.of ?? source?.scheduleOf) !== id || (await completeSeal?.(seal));
     };
-    const range = { prefix: sealKey(`${name}/`), limit: logsPerTurn, ...ownCopy };
-    for await (const { entries } of pagesOf(range, this.#with)) {
-      if (!(await Promise.all(entries.map(decodeSeal).map(complete))).every(Boolean)) return false;
+    for (const prefix of [`${name}/`, scheduleNameOf(name)].map(sealKey)) {
+      for await (const { entries } of pagesOf({ prefix, limit: logsPerTurn, ...ownCopy }, this.#with)) {
+        if (!(await Promise.all(entries.map(decodeSeal).map(complete))).every(Boolean)) return false;
+      }
     }
     return true;
   }

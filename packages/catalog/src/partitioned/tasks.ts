@@ -123,6 +123,7 @@ export class Tasks {
     const end = Math.min(task.next + stepPartitions, length);
     const parts: Part[] = essentialKinds.includes(task.kind) ? [essentialMark] : [];
     let { next } = task;
+    if (next === 0) parts.push(await this.#with.changes.planSchedule(all, task));
     for (let operations = 0; next < end && operations < stepOperationsMax; next += 1) {
       const change = await this.#with.changes.plan(all, task, partitionAt(log, { ...task, next }));
       parts.push(change);

@@ -1,4 +1,4 @@
-import { isLogName, lettersNameOf, partitionHashes } from '@commitlog/api';
+import { isStoredName, lettersNameOf, partitionHashes, scheduleNameOf } from '@commitlog/api';
 import type { SystemStore } from '@commitlog/cluster';
 import type { KeyValue, Operation, ReadOptions, Transaction } from '@commitlog/kv';
 import { type MemberId, memberId } from '@commitlog/raft';
@@ -117,6 +117,7 @@ const logRecord = z.looseObject({
   deadLettersOf: z.string().exactOptional(),
   deadLetterLogs: z.array(z.string()).exactOptional(),
   isDeletedWithSource: z.boolean().exactOptional(),
+  scheduleOf: z.string().exactOptional(),
   partition: z
     .looseObject({
       of: z.string(),
@@ -269,7 +270,7 @@ export async function findStored(
   { isCurrent }: { readonly isCurrent: boolean },
 ): Promise<StoredEntry | undefined> {
   // The store refuses a very long key.
-  if (!isLogName(name)) return undefined;
+  if (!isStoredName(name)) return undefined;
   const found = await store.get(keys.name(name), isCurrent ? {} : ownCopy);
   const entry = found && (await readEntry(store, textOf(found.value), { isCurrent: false }));
   // Its name may have changed since it was read.
@@ -284,6 +285,32 @@ export async function readDeadLetterLogs(store: SystemStore, source: CatalogLog)
   if (named?.log.deadLettersOf === source.id) ids.add(named.log.id);
   const found = await Promise.all([...ids].map((id) => readEntry(store, id, { isCurrent: false })));
   return found.flatMap((entry) => (entry === undefined || entry.log.state === 'purged' ? [] : [entry]));
+}
+
+/** The schedule log of a log or a partitioned log in this node's copy, unless it is deleted. */
+export async function readSchedule(
+  store: SystemStore,
+  target: Pick<CatalogLog, 'id' | 'name'>,
+): Promise<StoredEntry | undefined> {
+  const named = await findStored(store, scheduleNameOf(target.name), { isCurrent: false });
+  return named?.log.scheduleOf === target.id ? named : undefined;
+}
+
+/** The same if it was deleted together with its target, which had this name then. */
+export async function readDeletedSchedule(
+  store: SystemStore,
+  target: Pick<CatalogLog, 'id' | 'name'>,
+): Promise<StoredEntry | undefined> {
+  const prefix = `${prefixes.deleted}${scheduleNameOf(target.name)} `;
+  for (let from = {}; ;) {
+    const { entries, hasMore } = await store.range({ prefix, ...from, ...ownCopy });
+    for (const { key } of entries) {
+      const found = await readEntry(store, key.slice(prefix.length), { isCurrent: false });
+      if (found?.log.scheduleOf === target.id && found.log.state === 'deleted') return found;
+    }
+    if (!hasMore) return undefined;
+    from = { after: entries.at(-1)!.key };
+  }
 }
 
 /** Reads one replica. `isCurrent`: as {@link currentRecord} describes. */

@@ -162,6 +162,8 @@ export interface CatalogLog {
   readonly deadLetterLogs?: readonly string[];
   /** A dead-letter log that comes back when its source is undeleted. */
   readonly isDeletedWithSource?: boolean;
+  /** The id of the log or partitioned log whose schedule this one contains. */
+  readonly scheduleOf?: string;
   readonly partition?: LogPartition;
   /** The log is complete when it reaches `endOffset`, and is closed then if the former one was. */
   readonly restore?: UnfinishedRestore & { readonly endOffset: number; readonly isClosed: boolean };
@@ -453,7 +455,7 @@ export interface Catalog {
     readonly limit?: number;
     /** Lists the deleted logs that can still be undeleted, instead of the others. */
     readonly isDeleted?: boolean;
-    /** Lists the deleted logs that forks still read, too. */
+    /** For backups: lists schedule logs too, and the deleted logs that forks still read. */
     readonly hasForksOnly?: boolean;
   }): Promise<{ readonly logs: readonly CatalogLog[]; readonly hasMore: boolean }>;
   /** Succeeds if the log exists and has the given settings, type and time to live. */
@@ -477,6 +479,11 @@ export interface Catalog {
   openDeadLetters(sourceId: string): Promise<CatalogLog>;
   /** The dead-letter logs of a log in this node's copy, without deleted ones. */
   findDeadLetters(sourceId: string): Promise<readonly CatalogLog[]>;
+  /**
+   * Returns the schedule log of a log or a partitioned log, and creates it if needed. It has the
+   * target's number of replicas, and is deleted, undeleted and purged together with it.
+   */
+  openSchedule(targetId: string): Promise<CatalogLog>;
   /** A stream that was created with content, and did not get it, exists without it from now on. */
   showStream(id: string): Promise<void>;
   /** The current revision, for {@link ChangeOptions}. */

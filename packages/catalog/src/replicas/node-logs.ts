@@ -27,7 +27,7 @@ import { Placer } from '../placer.js';
 import { LogQuotas } from '../quotas/log-quotas.js';
 import { QuotaRules } from '../quotas/quota-rules.js';
 import { keys } from '../records/catalog-records.js';
-import type { Catalog, CatalogEntry, LogSettings } from '../records/catalog-types.js';
+import type { Catalog, CatalogEntry, CatalogLog, LogSettings } from '../records/catalog-types.js';
 import { JoinedStore } from '../records/joined-store.js';
 import { AwaitedGroups } from './awaited-groups.js';
 import { CatchUp } from './catch-up.js';
@@ -88,6 +88,8 @@ export interface NodeLogsComponents
   readonly announceDisk: (isFull: boolean) => void;
   readonly features: Features;
   readonly sendSeal: SendSeal;
+  /** Called for each log at the start, and when its record changes. */
+  readonly onLog?: (log: CatalogLog) => void;
 }
 
 /** How often the leader of the catalog checks whether replicas have to be replaced. */
@@ -404,6 +406,7 @@ export class NodeLogs {
       onLog: (changed) => {
         this.#generationEnds.note(changed);
         this.archive?.use.note(changed);
+        this.#with.onLog?.(changed);
       },
     });
   }

@@ -43,6 +43,11 @@ export class MemoryCatalog implements Catalog {
     return (await this.find(name))?.log.id === id;
   }
 
+  async openSchedule(scheduleOf: string): Promise<CatalogLog> {
+    const { name, settings } = (await this.findById(scheduleOf))!.log;
+    return this.#replace(await this.create(`${name}..schedule`, settings), { scheduleOf });
+  }
+
   async openDeadLetters(deadLettersOf: string): Promise<CatalogLog> {
     const { name, settings } = (await this.findById(deadLettersOf))!.log;
     return this.#replace(await this.create(`${name}.dead`, settings), { deadLettersOf });

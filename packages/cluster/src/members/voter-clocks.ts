@@ -51,6 +51,12 @@ export class VoterClocks {
     return this.#leadsMs()[this.#quorum - 1];
   }
 
+  /** That time, in ms since 1970. One clock that is ahead cannot make it early. */
+  get reachedMs(): number | undefined {
+    const { aheadMs } = this;
+    return aheadMs === undefined ? undefined : this.#with.clock.wallMs() - aheadMs;
+  }
+
   /** Whether this node may delete something for its age. */
   get isTrusted(): boolean {
     return (this.aheadMs ?? Number.POSITIVE_INFINITY) <= clockToleranceMs;

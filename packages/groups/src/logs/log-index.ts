@@ -218,7 +218,7 @@ export class LogIndex {
   }
 
   #put(id: string, log: CatalogLog | undefined, createRevision: number): void {
-    if (log?.isCarrier) return;
+    if (log?.isCarrier || log?.scheduleOf !== undefined) return;
     const isDeleted = log === undefined || log.state === 'deleted' || log.state === 'purged' || isForksOnly(log);
     const source = (log ?? this.#logs.get(id))?.deadLettersOf;
     if (source !== undefined) {

@@ -169,7 +169,11 @@ export interface AppendRequest {
    * With `registers_producer`: the batch belongs to its producer's open transaction. Returns
    * PRODUCER_FENCED unless the coordinator has added this log to it.
    */
-  isTransactional?: boolean | undefined;
+  isTransactional?:
+    | boolean
+    | undefined;
+  /** Only from a node that passes on a batch for a schedule log: its client has `admin`. */
+  mayChangeCrons?: boolean | undefined;
 }
 
 export interface AppendResponse {
@@ -1158,6 +1162,7 @@ function createBaseAppendRequest(): AppendRequest {
     needsPrevious: undefined,
     allowsMovedKeys: undefined,
     isTransactional: undefined,
+    mayChangeCrons: undefined,
   };
 }
 
@@ -1192,6 +1197,9 @@ export const AppendRequest: MessageFns<AppendRequest> = {
     }
     if (message.isTransactional !== undefined) {
       writer.uint32(144).bool(message.isTransactional);
+    }
+    if (message.mayChangeCrons !== undefined) {
+      writer.uint32(152).bool(message.mayChangeCrons);
     }
     return writer;
   },
@@ -1281,6 +1289,14 @@ export const AppendRequest: MessageFns<AppendRequest> = {
             message.isTransactional = reader.bool();
             continue;
           }
+          case 19: {
+            if (tag !== 152) {
+              break;
+            }
+
+            message.mayChangeCrons = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1309,6 +1325,7 @@ export const AppendRequest: MessageFns<AppendRequest> = {
     message.needsPrevious = object.needsPrevious ?? undefined;
     message.allowsMovedKeys = object.allowsMovedKeys ?? undefined;
     message.isTransactional = object.isTransactional ?? undefined;
+    message.mayChangeCrons = object.mayChangeCrons ?? undefined;
     return message;
   },
 };

@@ -1,0 +1,121 @@
+import { ApiError, type ApiErrorCode, scheduleTargetOf } from '@commitlog/api';
+import { subjectOf } from '@commitlog/auth/server';
+import type { CatalogLog } from '@commitlog/catalog';
+import type { RecordView } from '@commitlog/record';
+import type { Clock } from '@commitlog/runtime';
+import { type Change, requireChange, type Scheduler, scheduleLimits } from '@commitlog/schedules';
+import type { AppendOptions } from '../calls/append-types.js';
+import type { Caller } from '../calls/call.js';
+import { Permissions } from '../calls/permissions.js';
+import type { Appender, Logs } from '../routing/routes.js';
+import { findTarget } from '../routing/schedule-targets.js';
+import { schedulerSubject } from './scheduler-logs.js';
+import type { Schedulers } from './schedulers.js';
+
+export interface ScheduleAdmissionComponents {
+  readonly logs: Pick<Logs, 'catalog' | 'replicas'>;
+  readonly schedulers: Pick<Schedulers, 'loaded' | 'of' | 'pending'>;
+  readonly clock: Clock;
+}
+
+/** What a batch for a schedule log is checked against. */
+export type ScheduleTerms =
+  | { readonly isScheduler: true; readonly mayChangeCrons?: undefined }
+  | {
+      readonly isScheduler: false;
+      readonly mayChangeCrons: boolean;
+      /** The name and the content type of the target. */
+      readonly rules: Pick<CatalogLog, 'name' | 'stream'>;
+    };
+
+type ClientTerms = Extract<ScheduleTerms, { readonly isScheduler: false }>;
+
+interface Refusal {
+  readonly code: ApiErrorCode;
+  readonly message: string;
+}
+
+/** Lets a client append only such records to a schedule log as it could append to the target. */
+export class ScheduleAdmission {
+  readonly #with: ScheduleAdmissionComponents;
+
+  constructor(components: ScheduleAdmissionComponents) {
+    this.#with = components;
+  }
+
+  /**
+   * Checks the permissions for the target. On the leader, it waits until the schedule is loaded.
+   *
+   * @throws ApiError `PERMISSION_DENIED`, `LOG_NOT_FOUND`; `NO_LEADER` while it is still loading
+   */
+  async termsOf(log: string, appender: Appender, caller: Caller, options: AppendOptions): Promise<ScheduleTerms> {
+    const { logs, schedulers } = this.#with;
+    if (subjectOf(caller.principal) === schedulerSubject) return { isScheduler: true };
+    const name = scheduleTargetOf(log)!;
+    const target = await findTarget(name, logs.catalog);
+    if (target === undefined)
+      throw new ApiError('LOG_NOT_FOUND', `there is no log "${name}"`, { metadata: { log: name } });
+    const permissions = new Permissions(caller);
+    permissions.requireAll('produce', target);
+    const mayChangeCrons =
+      caller.timesForwarded > 0 ? options.mayChangeCrons === true : permissions.may('admin', target);
+    if (appender.replica?.member.isLeader) await schedulers.loaded(appender.log, caller.signal);
+    const contentType = 'count' in target ? target.contentType : target.stream?.contentType;
+    return { isScheduler: false, mayChangeCrons, rules: { name, ...(contentType && { stream: { contentType } }) } };
+  }
+
+  /**
+   * The error names the first record that is refused, and how many follow it with the same cause.
+   * So a client can send the others again.
+   *
+   * @param terms absent for a value without a key and headers
+   */
+  refusalOf(log: CatalogLog, records: Iterable<RecordView>, terms: ScheduleTerms | undefined): ApiError | undefined {
+    if (terms === undefined) return new ApiError('INVALID_REQUEST', `"${log.name}" takes only records with headers`);
+    if (terms.isScheduler) return undefined;
+    const scheduler = this.#with.schedulers.of(log);
+    if (scheduler === undefined)
+      return new ApiError('NO_LEADER', `this node does not run "${log.name}" yet: try again`);
+    const refusalOf = this.#rulesFor(log, scheduler, terms);
+    let [first, count] = [0, 0];
+    let refusal: Refusal | undefined;
+    for (const record of records) {
+      const found = refusalOf(record);
+      if (refusal !== undefined && found?.message !== refusal.message) break;
+      refusal = found;
+      if (found === undefined) first += 1;
+      else count += 1;
+    }
+    return refusal && new ApiError(refusal.code, refusal.message, { metadata: { problem: 'records', first, count } });
+  }
+
+  #rulesFor(log: CatalogLog, { schedule }: Scheduler, terms: ClientTerms): (record: RecordView) => Refusal | undefined {
+    const { logs, schedulers, clock } = this.#with;
+    const { name } = terms.rules;
+    const nowMs = clock.wallMs();
+    // A node without a replica of the target cannot tell. The entry then stays, with the problem.
+    const isClosed = logs.replicas.openReplicaOf({ id: log.scheduleOf! })?.isClosed === true;
+    let room = scheduleLimits.entriesPerNode - schedulers.pending;
+    return (record) => {
+      let change: Change;
+      try {
+        change = requireChange(record, nowMs);
+      } catch (error) {
+        if (!(error instanceof RangeError)) throw error;
+        return { code: 'INVALID_REQUEST', message: `cannot schedule a record in "${name}": ${error.message}` };
+      }
+      const known = schedule.get(change.id);
+      const isCron = (change.kind === 'set' && change.recurrence !== undefined) || known?.recurrence !== undefined;
+      if (isCron && !terms.mayChangeCrons) {
+        const message = `setting, replacing or cancelling a cron needs the permission admin on log "${name}", because it runs on without its client`;
+        return { code: 'PERMISSION_DENIED', message };
+      }
+      if (change.kind === 'cancel') return undefined;
+      if (isClosed)
+        return { code: 'LOG_CLOSED', message: `the log "${name}" is closed, so nothing can be scheduled in it` };
+      if (known !== undefined || --room >= 0) return undefined;
+      const message = `the node that runs the schedule of "${name}" has ${scheduleLimits.entriesPerNode} pending entries, which is the limit: cancel some, or wait until they are delivered`;
+      return { code: 'RESOURCE_EXHAUSTED', message };
+    };
+  }
+}
