@@ -119,6 +119,14 @@ export type {
   RecordOptions,
   Tombstone,
 } from './public/record.js';
+export type {
+  Cancellation,
+  ScheduledRecord,
+  ScheduleEntry,
+  ScheduleOptions,
+  SchedulesOptions,
+  ScheduleTiming,
+} from './public/schedules.js';
 export type { Compression, ConnectSettings, TlsSettings } from './public/settings.js';
 export type { Table, TableChange, TableOptions } from './public/table.js';
 export type { Token, TokenAction, TokenSettings } from './public/tokens.js';

@@ -4,7 +4,7 @@ import { nullHeader, type RecordInput } from '@commitlog/record';
 import { nameAdvice } from '@commitlog/runtime';
 import { invalidCall } from '../failures.js';
 import { type Codec, mayReuseBytes } from '../public/codec.js';
-import { requireOptions } from '../public/known-options.js';
+import { requireOptions, scheduleAdvice } from '../public/known-options.js';
 import { isPlain } from '../public/options.js';
 import {
   copyOfRecord,
@@ -26,12 +26,14 @@ const fields: ReadonlySet<string> = new Set<keyof (NewRecord<unknown> & Tombston
 /**
  * Checks the records of an `appendBatch`, and encodes their values.
  *
+ * @param encodeOther returns `undefined` for a record that has no other form
  * @throws CommitlogError `INVALID_ARGUMENT`, with the place of the invalid record
  */
 export function recordsOf<T>(
   records: readonly (NewRecord<T> | Tombstone)[],
   codec: Codec<T>,
   nowMs: number,
+  encodeOther?: (record: unknown) => RecordInput | undefined,
 ): RecordInput[] {
   if (!Array.isArray(records) || records.length === 0) {
     throw invalidCall(`records: expected an array with at least one { value }, got ${shown(records)}`);
@@ -40,8 +42,11 @@ export function recordsOf<T>(
   const mustCopy = records.length > 1 && mayReuseBytes(codec);
   try {
     for (const record of records as readonly (NewRecord<T> | Tombstone)[]) {
-      requireRecord(record);
-      const input = encodeRecord(codec, record, nowMs);
+      let input = encodeOther?.(record);
+      if (input === undefined) {
+        requireRecord(record);
+        input = encodeRecord(codec, record, nowMs);
+      }
       encoded.push(mustCopy ? copyOfRecord(input) : input);
     }
   } catch (cause) {
@@ -123,7 +128,8 @@ export function requireRecordFields(record: NewRecord<unknown> | Tombstone): voi
   if (typeof record !== 'object' || record instanceof LogRecord) return;
   for (const name in record) {
     if (fields.has(name) || isPlaceField(record, name)) continue;
-    throw invalidCall(`a record has no field "${name}": ${nameAdvice(name, [...fields])}. Put your data into value`);
+    const advice = scheduleAdvice(name) ?? `${nameAdvice(name, [...fields])}. Put your data into value`;
+    throw invalidCall(`a record has no field "${name}": ${advice}`);
   }
 }
 

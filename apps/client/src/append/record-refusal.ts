@@ -19,13 +19,18 @@ const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /**
  * A JSON log refuses a whole batch for one invalid value, and a compacted log for one record
- * without a key. Finds the appends with such records.
+ * without a key. A schedule log names the records that it refuses. Finds the appends with such
+ * records.
  *
  * @param batch a finished batch
  * @returns an error for each of them; an empty map if the batch was refused for another reason
  */
 export function invalidAppendsOf(batch: PendingBatch): Map<PendingAppend, ApiError> {
   const { refusal } = batch;
+  if (refusal?.metadata.problem === 'records') {
+    batch.divide();
+    return appendsNamedIn(refusal, batch);
+  }
   const rule = refusal && brokenRuleOf(refusal);
   if (rule === undefined) return new Map();
   batch.divide();
@@ -60,6 +65,17 @@ export function movedAppendsOf(batch: PendingBatch, refusal: ApiError): readonly
     .unpack()
     .filter((each) => each.records.some(({ key }) => key && hasMoved(key, index, partitioning)));
   return moved.map(({ entry }) => entry);
+}
+
+function appendsNamedIn(refusal: ApiError, { entries }: PendingBatch): Map<PendingAppend, ApiError> {
+  const [first, count] = [Number(refusal.metadata.first), Number(refusal.metadata.count)];
+  const invalid = new Map<PendingAppend, ApiError>();
+  let at = 0;
+  for (const entry of entries) {
+    if (at < first + count && first < at + entry.count) invalid.set(entry, refusal);
+    at += entry.count;
+  }
+  return invalid;
 }
 
 function appendsBreaking(

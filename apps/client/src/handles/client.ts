@@ -1,5 +1,5 @@
 import type { logV1 } from '@commitlog/api/client';
-import { isLogName, logNameProblem } from '@commitlog/api/client';
+import { isStoredName, logNameProblem } from '@commitlog/api/client';
 import type { Cluster } from '../cluster/directory.js';
 import { askAnyServer } from '../connection/any-server.js';
 import type { ClientScope } from '../connection/scopes.js';
@@ -84,7 +84,7 @@ export class Client<T> implements Commitlog<T> {
   }
 
   log<U = T>(name: string, options?: { readonly codec?: Codec<U> | undefined }): LogHandle<U> {
-    if (typeof name !== 'string' || !isLogName(name)) throw invalidCall(logNameProblem(String(name)));
+    if (typeof name !== 'string' || !isStoredName(name)) throw invalidCall(logNameProblem(String(name)));
     requireOptions('log', options);
     const codec = options?.codec;
     if (codec !== undefined) requireCodec(codec, 'encode', 'decode');

@@ -26,7 +26,9 @@ import {
   type Tombstone,
   tombstoneOf,
 } from '../public/record.js';
+import type { ScheduleEntry, ScheduleOptions, SchedulesOptions } from '../public/schedules.js';
 import { LogReading } from '../read/log-reading.js';
+import { LogSchedule } from '../schedule/log-schedule.js';
 import {
   hasRecordOptions,
   requireAppendOptions,
@@ -110,6 +112,22 @@ class LogView<T> implements LogHandle<T> {
     } catch (error) {
       return this.#scope.client.handOut(Promise.reject(error));
     }
+  }
+
+  schedule(value: T, options: ScheduleOptions): Promise<{ readonly id: string }> {
+    return this.#schedule.set(value, options);
+  }
+
+  cancel(id: string, options?: Pick<ScheduleOptions, 'signal'>): Promise<void> {
+    return this.#schedule.cancel(id, options);
+  }
+
+  schedules(options?: SchedulesOptions): AsyncIterable<ScheduleEntry<T>> {
+    return this.#schedule.list(options);
+  }
+
+  get #schedule(): LogSchedule<T> {
+    return new LogSchedule(this.#scope, this.#codec);
   }
 
   producer(settings: ProducerSettings = {}): Producer<T> {
@@ -237,8 +255,8 @@ class LogView<T> implements LogHandle<T> {
     return new LogView(this.#scope, codec);
   }
 
-  close(): Promise<void> {
-    return this.#scope.close();
+  async close(): Promise<void> {
+    await Promise.all([this.#scope.close(), this.#schedule.drain()]);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -25,6 +25,7 @@ import {
   type Tombstone,
   tombstoneOf,
 } from '../public/record.js';
+import type { ScheduleEntry, ScheduleOptions, SchedulesOptions } from '../public/schedules.js';
 import { requireAppendOptions, requireBatchOptions, senderSettingsOf } from './call-options.js';
 import type { OpenSenders, Partitions } from './partitions.js';
 import { producerOf } from './producers.js';
@@ -49,6 +50,23 @@ export class PartitionedView<T> implements PartitionedLog<T> {
     this.#handleOf = handleOf;
     this.#handles = handles;
     this.#addHandles();
+  }
+
+  schedule(value: T, options: ScheduleOptions): Promise<{ readonly id: string }> {
+    return this.#whole.schedule(value, options);
+  }
+
+  cancel(id: string, options?: Pick<ScheduleOptions, 'signal'>): Promise<void> {
+    return this.#whole.cancel(id, options);
+  }
+
+  schedules(options?: SchedulesOptions): AsyncIterable<ScheduleEntry<T>> {
+    return this.#whole.schedules(options);
+  }
+
+  /** All partitions share one schedule. */
+  get #whole(): LogHandle<T> {
+    return this.#handleOf(this.#log.client.of(this.name), this.#codec);
   }
 
   get partitions(): readonly LogHandle<T>[] {

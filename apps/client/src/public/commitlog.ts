@@ -18,6 +18,7 @@ import type {
   RecordOptions,
   Tombstone,
 } from './record.js';
+import type { ScheduleEntry, ScheduleOptions, SchedulesOptions } from './schedules.js';
 import type { Table, TableOptions } from './table.js';
 import type { TransactionOptions, TransactionPart, Transactions } from './transactions.js';
 
@@ -239,6 +240,28 @@ export interface LogHandle<T = Uint8Array> {
   delete(key: Uint8Array | string, options?: DeleteOptions): Promise<Appended>;
 
   /**
+   * Has the cluster append a record later, exactly once and never early. Resolves when a quorum has
+   * the entry on disk. Calls of `schedule` and `cancel` keep their order.
+   *
+   * ```ts
+   * await log.schedule(job, { id: 'remind-42', after: '24h' });
+   * await log.schedule(job, { id: 'nightly', cron: '0 3 * * *', timeZone: 'Europe/Oslo' });
+   * ```
+   *
+   * @throws CommitlogError (rejected) with an `outcome`, as {@link append} does
+   */
+  schedule(value: T, options: ScheduleOptions): Promise<{ readonly id: string }>;
+
+  /**
+   * Removes the pending entry with this id, if there is one. If this resolves before the due time,
+   * the entry is not delivered.
+   */
+  cancel(id: string, options?: Pick<ScheduleOptions, 'signal'>): Promise<void>;
+
+  /** Lists the pending entries, earliest first. */
+  schedules(options?: SchedulesOptions): AsyncIterable<ScheduleEntry<T>>;
+
+  /**
    * Appends many records in order, with backpressure. The producer is opened at its first append.
    */
   producer(settings?: ProducerSettings): Producer<T>;
@@ -273,7 +296,7 @@ export interface KeyedAppendOptions extends AppendOptions {
  * Several logs that share records by key. All records with the same key are in one of them, in
  * order. Records without a key go to one partition per batch, in turn, and so have no order.
  */
-export interface PartitionedLog<T> {
+export interface PartitionedLog<T> extends Pick<LogHandle<T>, 'schedule' | 'cancel' | 'schedules'> {
   /** For example `orders`, with the partitions `orders/0`, `orders/1` and so on. */
   readonly name: string;
   readonly hash: PartitionHash;

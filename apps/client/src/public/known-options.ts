@@ -44,8 +44,18 @@ function requireKind(name: string, kind: Exclude<OptionKind, 'value' | OptionTab
 function unknownOption(path: string, table: OptionTable, name: string): CommitlogError {
   const names = Object.keys(table).filter((each) => table[each] !== 'hidden');
   const advice =
-    adviceFor.get(`${path}.${name}`) ?? adviceFor.get(name) ?? durationAdvice(name, names) ?? nameAdvice(name, names);
+    adviceFor.get(`${path}.${name}`) ??
+    adviceFor.get(name) ??
+    durationAdvice(name, names) ??
+    (/append|write/.test(path) ? scheduleAdvice(name) : undefined) ??
+    nameAdvice(name, names);
   return invalidCall(`${path} has no option ${JSON.stringify(name.slice(0, 64))}: ${advice}`);
+}
+
+/** Other libraries delay and repeat a job by an option of their usual call. */
+export function scheduleAdvice(name: string): string | undefined {
+  if (!['delay', 'delayMs', 'after', 'at', 'cron', 'repeat', 'schedule', 'cancel'].includes(name)) return undefined;
+  return "to append a record later, use log.schedule(value, { after: '24h' }), or `schedule` in a transaction";
 }
 
 /** Other libraries take numbers of milliseconds, under names such as `delayMs`. */
@@ -62,6 +72,8 @@ const adviceFor: ReadonlyMap<string, string> = new Map([
   ['connect.log', "get each log from the client, as in client.log('orders')"],
   ['groups.reset: to.log', "name the log in `logs`, as in { to: { offset }, logs: ['orders'] }"],
   ['groups.reset: to.partition', "name the partition in `logs`, as in { to: { offset }, logs: ['orders/3'] }"],
+  ['schedule.delay', "write after: '24h'"],
+  ['record.schedule.delay', "write after: '24h'"],
   ['dryRun', 'only `groups.reset` has a dry run'],
   ['offset', 'give a position, as in read({ from: { offset } }) or reset(group, { to: { offset } })'],
   ['offsets', 'only a read of `client.partitioned(name)` takes an offset for each partition'],

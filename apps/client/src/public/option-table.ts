@@ -14,6 +14,7 @@ import type {
 import type { ProducerSettings } from './producer.js';
 import type { PartitionedReadOptions, ReadOptions } from './reading.js';
 import type { AppendBatchOptions, AppendOptions, RecordOptions } from './record.js';
+import type { ScheduleOptions, SchedulesOptions, ScheduleTiming } from './schedules.js';
 import type { ConnectSettings } from './settings.js';
 import type { Table, TableOptions } from './table.js';
 import type { TokenSettings } from './tokens.js';
@@ -34,6 +35,7 @@ type TableOf<Options> = Readonly<Record<keyof Extract<Options, object>, OptionKi
 
 const record: TableOf<RecordOptions> = { key: 'value', headers: 'value', producerTimeMs: 'value' };
 const appendBatch: TableOf<AppendBatchOptions> = { expectedOffset: 'value', signal: 'signal' };
+const timing: TableOf<ScheduleTiming> = { id: 'value', after: 'value', at: 'value', cron: 'value', timeZone: 'value' };
 const position: OptionTable = { offset: 'value', time: 'value' };
 const retry: TableOf<RetryBackoff> = { first: 'value', max: 'value' };
 
@@ -74,6 +76,10 @@ interface OptionsByCall {
   readonly append: AppendOptions;
   readonly appendBatch: AppendBatchOptions;
   readonly delete: DeleteOptions;
+  readonly schedule: ScheduleOptions;
+  readonly 'record.schedule': ScheduleTiming;
+  readonly cancel: Pick<ScheduleOptions, 'signal'>;
+  readonly schedules: SchedulesOptions;
   readonly transaction: TransactionOptions;
   readonly producer: ProducerSettings;
   readonly 'producer.append': RecordOptions;
@@ -134,6 +140,10 @@ export const optionTables: { readonly [Name in Call]: TableOf<OptionsByCall[Name
   append: { ...record, ...appendBatch },
   appendBatch,
   delete: { headers: 'value', producerTimeMs: 'value', ...appendBatch },
+  schedule: { ...timing, key: 'value', headers: 'value', signal: 'signal' },
+  'record.schedule': timing,
+  cancel: { signal: 'signal' },
+  schedules: { id: 'value', signal: 'signal' },
   transaction: { signal: 'signal' },
   producer: { name: 'value', settle: 'value' },
   'producer.append': record,

@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
 import {
+  deliveryOf,
   isTombstone,
   localNullHeader,
   nullHeader,
@@ -126,6 +127,12 @@ export class LogRecord<T> implements Appended {
   /** Whether the record deletes its key. Its value is then empty, or `null` with `json()`. */
   get isTombstone(): boolean {
     return isTombstone(this.#view);
+  }
+
+  /** Only if a schedule has delivered the record: its entry. */
+  get scheduled(): { readonly id: string; readonly due: Date } | undefined {
+    const delivery = deliveryOf(this.#view.headers);
+    return delivery && { id: delivery.id, due: new Date(delivery.dueMs) };
   }
 
   /** All headers in their order. Decoded at each access. */

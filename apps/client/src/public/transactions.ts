@@ -1,5 +1,6 @@
 import type { Codec } from './codec.js';
 import type { NewRecord, Tombstone } from './record.js';
+import type { Cancellation, ScheduledRecord } from './schedules.js';
 
 /**
  * What a transaction appends to one log or partitioned log. Its default codec is that of the
@@ -11,8 +12,11 @@ export type TransactionPart<T> =
 interface LogPart<T> {
   /** Its name. It needs the permission `produce`. */
   readonly log: string;
-  /** In a partitioned log, each goes to the partition of its key. `expectedOffset` needs one. */
-  readonly records: readonly (NewRecord<T> | Tombstone)[];
+  /**
+   * In a partitioned log, each goes to the partition of its key. `expectedOffset` needs one. Those
+   * with `schedule` or `cancel` change the log's schedule, and get a position in that.
+   */
+  readonly records: readonly (NewRecord<T> | Tombstone | ScheduledRecord<T> | Cancellation)[];
   /**
    * The offset that the first record must get. Otherwise the transaction fails with
    * `OFFSET_MISMATCH`. Not for a log with several partitions: name one of them instead.

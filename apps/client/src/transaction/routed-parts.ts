@@ -1,18 +1,28 @@
 import { inspect } from 'node:util';
-import { isLogName, logNameProblem, partitionName, partitionOf, transactionPartsMax } from '@commitlog/api/client';
+import {
+  isLogName,
+  logNameProblem,
+  partitionName,
+  partitionOf,
+  scheduleNameOf,
+  transactionPartsMax,
+} from '@commitlog/api/client';
 import { batchBytesMaxLargest, encodeBatch, type RecordInput } from '@commitlog/record';
 import { recordsOf, requireValidKeys } from '../append/batch-records.js';
 import { invalidCall, needsOnePartition, unencodable } from '../failures.js';
 import type { OpenPartitions } from '../logs/partitions-client.js';
 import { type Codec, requireCodec } from '../public/codec.js';
 import { requireWithin } from '../public/options.js';
-import { type Appended, copyOfRecord } from '../public/record.js';
+import { type Appended, copyOfRecord, type NewRecord } from '../public/record.js';
 import type { TransactionPart } from '../public/transactions.js';
+import { type CallMoment, changeRecordOf, isScheduleChange } from '../schedule/schedule-records.js';
 
 /** A part of a transaction whose values are encoded. */
 export interface EncodedPart {
   readonly log: string;
   readonly records: readonly RecordInput[];
+  /** For each record, whether it goes to the schedule of the log. */
+  readonly isForSchedule: readonly boolean[];
   readonly expectedOffset: number | undefined;
 }
 
@@ -33,20 +43,24 @@ const fields: ReadonlySet<string> = new Set<keyof TransactionPart<unknown>>([
 ]);
 
 /** Checks and copies the argument of `transaction`. @throws CommitlogError `INVALID_ARGUMENT` */
-export function encodedParts<T>(parts: readonly TransactionPart<T>[], codec: Codec<T>, nowMs: number): EncodedPart[] {
+export function encodedParts<T>(
+  parts: readonly TransactionPart<T>[],
+  codec: Codec<T>,
+  moment: CallMoment,
+): EncodedPart[] {
   if (!Array.isArray(parts) || parts.length === 0) {
     throw invalidCall(`expected an array with at least one { log, records }, got ${inspect(parts, { depth: 0 })}`);
   }
   return parts.map((part: TransactionPart<T>, at) => {
     try {
-      return encodedPart(part, codec as Codec<unknown>, nowMs);
+      return encodedPart(part, codec as Codec<unknown>, moment);
     } catch (cause) {
       throw invalidCall(`part ${at} of the transaction: ${(cause as Error).message}`, cause);
     }
   });
 }
 
-function encodedPart(part: TransactionPart<unknown>, ofClient: Codec<unknown>, nowMs: number): EncodedPart {
+function encodedPart(part: TransactionPart<unknown>, ofClient: Codec<unknown>, moment: CallMoment): EncodedPart {
   if (typeof part !== 'object' || part === null) throw invalidCall(`expected { log, records }, got ${inspect(part)}`);
   // A misspelt condition must not be ignored.
   const unknown = Object.keys(part).find((name) => !fields.has(name));
@@ -57,14 +71,19 @@ function encodedPart(part: TransactionPart<unknown>, ofClient: Codec<unknown>, n
   if (expectedOffset !== undefined) requireWithin('expectedOffset', expectedOffset, 0, Number.MAX_SAFE_INTEGER);
   requireCodec(codec, 'encode');
   const isEmpty = Array.isArray(part.records) && part.records.length === 0;
-  if (isEmpty && expectedOffset !== undefined) {
+  const encodeChange = (record: unknown): RecordInput | undefined =>
+    isScheduleChange(record) ? changeRecordOf(codec, record, moment) : undefined;
+  const records = isEmpty
+    ? []
+    : recordsOf(part.records as readonly NewRecord<unknown>[], codec, moment.nowMs, encodeChange);
+  const isForSchedule = part.records.map(isScheduleChange);
+  if (expectedOffset !== undefined && !isForSchedule.includes(false)) {
     throw invalidCall(
-      'expectedOffset: expected none, because the part has no records. Add one, or remove the condition',
+      'expectedOffset: expected none, because the part has no records to append. Add one, or remove the condition',
     );
   }
-  const records = isEmpty ? [] : recordsOf(part.records, codec, nowMs);
   requireValidKeys(records);
-  return { log, expectedOffset, records: records.map(copyOfRecord) };
+  return { log, expectedOffset, records: records.map(copyOfRecord), isForSchedule };
 }
 
 /** The parts of a transaction, as one batch for each log and partition. */
@@ -79,13 +98,18 @@ export class RoutedParts {
    * @throws CommitlogError `INVALID_ARGUMENT`
    */
   constructor(parts: readonly EncodedPart[], partitioned: ReadonlyMap<string, OpenPartitions>, keyless: number) {
-    this.#places = parts.map(({ log, records, expectedOffset }) => {
+    this.#places = parts.map(({ log, records, isForSchedule, expectedOffset }) => {
       const { partitioning, logs = [] } = partitioned.get(log) ?? {};
       if (expectedOffset !== undefined && logs.length > 1) throw needsOnePartition('expectedOffset', log, logs.length);
+      const first = isForSchedule.indexOf(false);
       return records.map((record, number) => {
+        if (isForSchedule[number]) {
+          const target = this.#targetOf(scheduleNameOf(log), undefined);
+          return { target, partition: undefined, at: target.records.push(record) - 1 };
+        }
         const partition = partitioning && (record.key ? partitionOf(record.key, partitioning) : keyless % logs.length);
         const name = partition === undefined ? log : partitionName(log, partition);
-        const target = this.#targetOf(name, number === 0 ? expectedOffset : undefined);
+        const target = this.#targetOf(name, number === first ? expectedOffset : undefined);
         if (partition !== undefined) target.logId = logs[partition]!.id;
         return { target, partition, at: target.records.push(record) - 1 };
       });

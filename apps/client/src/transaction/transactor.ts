@@ -71,8 +71,8 @@ export class Transactor {
 
   /** Call this in the span that the records belong to. @throws CommitlogError `INVALID_ARGUMENT` */
   encode<T>(parts: readonly TransactionPart<T>[], codec: Codec<T>): EncodedPart[] {
-    const { clock, withTrace } = this.#scope.components;
-    const encoded = encodedParts(parts, codec, clock.wallMs());
+    const { clock, random, withTrace } = this.#scope.components;
+    const encoded = encodedParts(parts, codec, { nowMs: clock.wallMs(), random });
     if (withTrace === undefined) return encoded;
     return encoded.map((part) => ({ ...part, records: part.records.map((record) => withTrace(record)) }));
   }

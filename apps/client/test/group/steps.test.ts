@@ -13,7 +13,7 @@ class World extends ModelWorld {
   isRefusing = true;
   readonly errors: string[] = [];
   readonly transactor: NonNullable<GroupWorld['transactor']> = {
-    encode: (parts, codec) => encodedParts(parts, codec, 0),
+    encode: (parts, codec) => encodedParts(parts, codec, { nowMs: 0, random: this.random }),
     run: async (parts) => {
       await this.#admit(parts.flatMap(({ records }) => records));
       for (const { log, records } of parts) this.add(log, records);

@@ -8,7 +8,7 @@ function worldWith(commitMs: number) {
   const committed: (readonly EncodedPart[])[] = [];
   const world = new ModelWorld();
   const transactor: GroupWorld['transactor'] = {
-    encode: (parts, codec) => encodedParts(parts, codec, 0),
+    encode: (parts, codec) => encodedParts(parts, codec, { nowMs: 0, random: world.random }),
     async run(parts) {
       await new Promise<void>((resolve) => world.clock.after(commitMs, resolve));
       committed.push(parts);

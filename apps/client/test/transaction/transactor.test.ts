@@ -33,7 +33,12 @@ function rig({ slow = '', silent = '', refusal = undefined as ApiError | undefin
   const transactor = transactorOf(scope as unknown as ClientScope);
   const run = (logs: readonly string[], input?: ConsumerInput): Promise<unknown> =>
     transactor.run(
-      logs.map((log) => ({ log, records: [{ value: Buffer.alloc(valueBytes), time: 0 }], expectedOffset: undefined })),
+      logs.map((log) => ({
+        log,
+        records: [{ value: Buffer.alloc(valueBytes), time: 0 }],
+        isForSchedule: [false],
+        expectedOffset: undefined,
+      })),
       input === undefined ? {} : { input },
     );
   const idFor = (...logs: readonly string[]): Promise<string> => run(logs).then(() => usedId);
