@@ -64,6 +64,7 @@ export class KvStore implements Store {
   readonly #snapshots: SnapshotSchedule;
   /** The revision up to which watches can report. */
   readonly #revision: Watermark;
+  #appliedBytes = 0;
   #timer: Timer | undefined;
   /** The confirmation that has not begun yet. */
   #confirmation: Promise<unknown> | undefined;
@@ -163,6 +164,11 @@ export class KvStore implements Store {
   /** This member, with its view of the others. */
   get member(): Member {
     return this.#group;
+  }
+
+  /** Size of the entries that this member has applied since it was opened. */
+  get appliedBytes(): number {
+    return this.#appliedBytes;
   }
 
   async get(key: string, options: ReadOptions = {}): Promise<KeyValue | undefined> {
@@ -341,6 +347,7 @@ export class KvStore implements Store {
 
   #changed(bytes: number): void {
     this.#revision.set(this.#machine.state.revision);
+    this.#appliedBytes += bytes;
     this.#snapshots.applied(bytes);
   }
 

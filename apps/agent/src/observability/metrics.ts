@@ -254,6 +254,11 @@ export class Metrics {
       "Number of Raft voters of the cluster's key-value store.",
       ({ status }) => status.configuration.configuration.voters.length,
     );
+    this.#scraped.counter(
+      'commitlog_store_written_bytes_total',
+      "Bytes that this node has written to the log of the cluster's key-value store.",
+      () => node()?.system.opened?.appliedBytes,
+    );
   }
 
   /** Sums over all Raft groups on this node. */
