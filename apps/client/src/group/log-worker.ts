@@ -488,14 +488,16 @@ export class LogWorker implements LogWork {
     const { cursor } = this.heldBack ?? this;
     const recovery = this.recovery?.report(this.processor);
     const progress = lanes === undefined ? this.retries.progressFrom(this.cursor) : lanes.progress();
-    const isNeeded = this.#isOver || this.kept !== undefined || this.retries.size > 0 || recovery?.isOver === false;
+    const notes = this.notes.report();
+    const isAwaited = this.#isOver || this.kept !== undefined || recovery?.isOver === false;
+    const [isNeeded, mayWait] = [isAwaited || this.retries.size > 0, !isAwaited && notes === undefined];
     return {
       slowHandler: this.slowHandler ?? this.processor.heldUpBy?.(),
       recovery,
       hasBegun: true,
-      progress: this.saves.report({ progress, cursor, isNeeded }, room),
+      progress: this.saves.report({ progress, cursor, isNeeded, mayWait }, room),
       ...this.letters.report(cursor),
-      ...this.notes.report(),
+      ...notes,
       ...this.status.report({ obstacle: this.#obstacle, isRunning: this.busySinceMs !== undefined, progress }),
       ...(this.#isOver && begunOffset > cursor && { unfinishedOffset: BigInt(begunOffset) }),
     };

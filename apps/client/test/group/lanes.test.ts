@@ -1,4 +1,4 @@
-import { encodeProgress, type groupsV1, laneHashOf } from '@commitlog/api/client';
+import { decodeProgress, encodeProgress, type groupsV1, laneHashOf } from '@commitlog/api/client';
 import { sleep } from '@commitlog/runtime';
 import { describe, expect, test, vi } from 'vitest';
 import { unobserved } from '../../src/connection/consumer-observer.js';
@@ -489,6 +489,61 @@ test('logs whose progress does not fit into one call are released in later ones'
   await world.pass(0);
   await Promise.all([consumer.close(), world.pass(2500)]);
   expect([...world.progress!.values()].filter(({ sequence }) => sequence === 1)).toHaveLength(210);
+});
+
+describe('while 40 logs have 1,000 failing keys each', () => {
+  const logs = offsets(40).map((at) => `jobs/${at}`);
+  async function failing() {
+    const world = new ModelWorld();
+    world.progress = new Map();
+    for (const log of logs) {
+      world.put(log, ...offsets(1000).map((at) => `${at}:job`));
+      world.assign(log);
+    }
+    const error = new Error('down');
+    const consumer = world.consumer({ concurrency: 'key', retry: ['1h'], on: { retry() {} } });
+    void consumer.run(() => {
+      throw error;
+    });
+    await world.pass(5000);
+    /** Changes the progress of each log. @returns the logs whose progress each call has */
+    const changeAll = async (passMs: number) => {
+      for (const log of logs) world.put(log, '0:next');
+      world.requests.length = 0;
+      await world.pass(passMs);
+      return world.requests.map(({ held }) => held.filter(({ progress }) => progress).map(({ logId }) => logId));
+    };
+    return { world, consumer, changeAll };
+  }
+
+  test('their progress takes turns, and is not sent again until it changes', async () => {
+    const calls = await (await failing()).changeAll(6000);
+    expect(calls.map(({ length }) => length)).toEqual([11, 11, 11, 7, 0, 0]);
+    expect(new Set(calls.flat()).size).toBe(logs.length);
+  });
+
+  test('a release and the decision of an operator do not wait for a turn', async () => {
+    const { world, consumer, changeAll } = await failing();
+    const note = { id: 1, offset: 5n, lane: 0n, outcome: { kind: 'retry', attempts: 1 } };
+    Object.assign(world.assigned.at(-1)!, { jobs: { busyLanes: [], notes: [note] } });
+    await world.pass(1000);
+    expect((await changeAll(1000))[0]).toContain(logs.at(-1));
+    await Promise.all([consumer.close(), world.pass(100)]);
+    expect(logs.map((log) => decodeProgress(world.progress!.get(log)!.data!)!.front)).toEqual(logs.map(() => 1001));
+  });
+});
+
+test('retries whose records were dropped share a read of the log', async () => {
+  const { world, start } = backlog(1000);
+  const attempts = vi.fn<Parameters<typeof start>[1]>(({ offset }) => {
+    throw retryLater({ afterMs: 10_000 + 10 * offset });
+  });
+  start({ concurrency: 'key', prefetchBytes: 1 }, attempts);
+  await world.pass(5000);
+  const reads = vi.spyOn(world, 'read');
+  await world.pass(16_500);
+  expect(new Set(attempts.mock.calls.slice(1000).map(([{ offset }]) => offset)).size).toBe(1000);
+  expect(reads.mock.calls.length).toBeLessThan(50);
 });
 
 test('a dead letter does not wait for a free handler', async () => {

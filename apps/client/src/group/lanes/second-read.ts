@@ -18,6 +18,11 @@ export interface SecondReadComponents {
 const stepBytes = 256 * 1024;
 /** After this many steps, lanes at other offsets get their turn. */
 const stepsPerTurn = 16;
+/**
+ * Once no lane lacks a record, retries wait for the next read: this long for each lane, up to a
+ * limit. Otherwise each of thousands of failing keys would read and decode a batch of its own.
+ */
+const restMs = { perLane: 1, max: 1000 };
 
 /**
  * Fetches the records that lanes have dropped, or that a former owner has left. One pass serves all
@@ -31,6 +36,7 @@ export class SecondRead {
   #stepsLeft = 0;
   #turns = 0;
   #nextStep: Timer | undefined;
+  #rest: Timer | undefined;
 
   constructor(components: SecondReadComponents) {
     this.#with = components;
@@ -40,6 +46,7 @@ export class SecondRead {
   check(): void {
     const { clock, lanes } = this.#with;
     if (!lanes.needsSecondRead) return;
+    if (this.#rest !== undefined && lanes.empty.values().every(({ hasRetry }) => hasRetry)) return;
     // The delay also lets the batches of a response arrive together.
     this.#nextStep ??= clock.after(0, () => {
       this.#nextStep = undefined;
@@ -56,6 +63,7 @@ export class SecondRead {
   close(): void {
     this.#nextStep?.cancel();
     this.#nextStep = undefined;
+    this.#rest?.cancel();
     this.#endRead();
   }
 
@@ -70,7 +78,16 @@ export class SecondRead {
     this.#offset = read.nextOffset;
     this.#stepsLeft -= 1;
     this.#closeIfUnused();
+    if (lanes.empty.size === 0) this.#beginRest();
     onRefilled();
+  }
+
+  #beginRest(): void {
+    const { clock, lanes } = this.#with;
+    this.#rest ??= clock.after(Math.min(restMs.perLane * lanes.all.length, restMs.max), () => {
+      this.#rest = undefined;
+      this.check();
+    });
   }
 
   /** Moving the read is expensive, so it first fetches some records in advance. */

@@ -11,6 +11,11 @@ const everyMsDefault = 1000;
 const membersMax = 1000;
 /** Size of the progress in a call: half of the largest message. */
 const progressBytesMax = 4 * 1024 * 1024;
+/**
+ * Size of the progress in a call that could also wait. One attempt changes the progress of a log,
+ * and all nodes then store all its lanes again.
+ */
+const routineBytesMax = 256 * 1024;
 /** Time limit of a call, in ms. A lease of 3 s leaves time for another call. */
 const timeoutMs = 1000;
 /** The same for a cluster that needs so long to answer that members would lose their logs. */
@@ -95,7 +100,7 @@ export class GroupSyncs {
     const sentMs = clock.monotonicMs();
     let limitMs = this.#lateCalls > 1 ? slowTimeoutMs : timeoutMs;
     try {
-      const room = { bytes: progressBytesMax };
+      const room = { bytes: progressBytesMax, routineBytes: routineBytesMax };
       const requests = members.map((member) => member.request(room));
       limitErrorTexts(requests);
       const logs = requests.reduce((sum, { held }) => sum + held.length, 0);

@@ -1,4 +1,11 @@
-import { cutErrorText, type groupsV1, type Progress, retryErrorsMax, type WaitReason } from '@commitlog/api/client';
+import {
+  cutErrorText,
+  type groupsV1,
+  type Progress,
+  type Retry,
+  retryErrorsMax,
+  type WaitReason,
+} from '@commitlog/api/client';
 import type { Clock } from '@commitlog/runtime';
 import type { FailedRecord } from '../../public/consumer.js';
 import { describeThrown } from '../../thrown.js';
@@ -74,10 +81,11 @@ export class LogStatus {
     if (refusal !== undefined && obstacle !== 'paused') return { reason: 'dead-letter', error: cutErrorText(refusal) };
     if (obstacle !== undefined) return { reason: obstacle };
     if (isRunning || progress === undefined) return undefined;
-    const retries = progress.lanes.flatMap(({ offset, retry }) =>
-      retry && this.#retries.waitMs(offset) > 0 ? retry : [],
-    );
-    const [first] = retries.sort((one, other) => one.dueAtMs - other.dueAtMs);
+    let first: Retry | undefined;
+    for (const { offset, retry } of progress.lanes) {
+      const isEarlier = retry !== undefined && retry.dueAtMs < (first?.dueAtMs ?? Number.POSITIVE_INFINITY);
+      if (isEarlier && this.#retries.waitMs(offset) > 0) first = retry;
+    }
     return first && { reason: first.isPostponed ? 'postponed' : 'retry', untilMs: BigInt(first.dueAtMs) };
   }
 }

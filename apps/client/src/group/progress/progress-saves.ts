@@ -30,6 +30,19 @@ export interface ProgressSavesComponents {
 /** The space for progress that is left in a call to the cluster. */
 export interface CallRoom {
   bytes: number;
+  /** The part of it for large progress that can wait for a later call. */
+  routineBytes: number;
+}
+
+/** What a worker knows at the time of a report. */
+interface ProgressState {
+  /** `undefined` if it says no more than the cursor. */
+  readonly progress: Progress | undefined;
+  readonly cursor: number;
+  /** Whether to save it although the cursor may soon say the same. */
+  readonly isNeeded: boolean;
+  /** Whether nothing else in this report relies on it. */
+  readonly mayWait: boolean;
 }
 
 /**
@@ -37,6 +50,8 @@ export interface CallRoom {
  * them, and the cluster must still know their dead letters then.
  */
 const unsavedMax = 10_000;
+/** Progress with more lanes than this takes turns with that of other logs. */
+const smallLanesMax = 100;
 const none = Buffer.alloc(0);
 
 /** What the former owner has left. */
@@ -151,16 +166,13 @@ export class ProgressSaves {
     if (this.#newest.data.length > 0 || this.isBehind) this.#discard();
   }
 
-  /**
-   * The progress for the next call. Quick handlers need none: their cursor soon says the same.
-   *
-   * @param progress `undefined` if it says no more than the cursor
-   * @param isNeeded whether to save it even then
-   */
-  report(
-    { progress, cursor, isNeeded }: { progress: Progress | undefined; cursor: number; isNeeded: boolean },
-    room: CallRoom,
-  ): groupsV1.Progress | undefined {
+  /** The progress for the next call. Quick handlers need none: their cursor soon says the same. */
+  report({ progress, cursor, isNeeded, mayWait }: ProgressState, room: CallRoom): groupsV1.Progress | undefined {
+    const isRoutine = mayWait && !this.#isUrgent && !this.isBehind && (progress?.lanes.length ?? 0) > smallLanesMax;
+    if (isRoutine && room.routineBytes <= 0) {
+      this.crowdedReports += 1;
+      return undefined;
+    }
     const isWanted = (isNeeded || this.#isUrgent || cursor < this.#reported.front) && this.#isSupported;
     // Progress with other lanes stays true, and says more until this owner has reached its front.
     const reached = this.#with.by === 'log' ? cursor : Math.max(cursor, progress?.front ?? 0);
@@ -177,6 +189,7 @@ export class ProgressSaves {
     this.crowdedReports = this.isBehind && bytes > room.bytes ? this.crowdedReports + 1 : 0;
     if (!this.isBehind || this.crowdedReports > 0) return undefined;
     room.bytes -= bytes;
+    if (isRoutine) room.routineBytes -= bytes;
     return this.#newest;
   }
 
