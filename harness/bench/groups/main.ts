@@ -1,7 +1,7 @@
 /**
  * Measures consumer groups against three agents as processes, on one machine, with mutual TLS.
  *
- * pnpm bench groups [--records N] [--rounds N] [--kills N] [--json]
+ * pnpm bench groups [--records N] [--rounds N] [--kills N] [--failing-keys] [--json]
  *
  * With --json the last line is an object:
  *
@@ -16,11 +16,15 @@
  * - `savesPerSecond`: cursors that the cluster saves if the processes do not wait between calls.
  * - `saveCorePercent`: the load of all servers together by these members, in percent of one core.
  *   Each saves a cursor every second, and reads nothing. The load without members is subtracted.
+ *
+ * --failing-keys instead measures what a group with 999 failing keys in each of 100 logs costs.
+ * `without`, `waiting`, `retrying` and `mixed` each have `storeBytesPerSecond`, `serverCores`, and
+ * the latency of healthy groups in an `otherProcess` and in the `sameProcess`.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Commitlog, connect } from '@commitlog/client';
-import { integer, readFlags } from '../../../scripts/kit/flags.js';
+import { integer, readFlags, toggle } from '../../../scripts/kit/flags.js';
 import { rateSince } from '../../../scripts/kit/load.js';
 import { printResult, stepPrinter } from '../../../scripts/kit/output.js';
 import { median, rounded } from '../../../scripts/kit/statistics.js';
@@ -29,6 +33,7 @@ import { ProcessCluster, withoutElections } from '../../cluster/process-cluster.
 import { coreMeter } from '../../cluster/process-use.js';
 import { sdkSettingsOf } from '../../cluster/sdk.js';
 import { fill } from '../records.js';
+import { FailingKeys } from './failing-keys.js';
 import { Handovers } from './handover.js';
 import { Saves } from './saves.js';
 
@@ -41,6 +46,7 @@ const flags = readFlags('pnpm bench groups', {
   records: integer({ min: 1000, max: 1e8, default: 100_000 }),
   rounds: integer({ min: 1, max: 100, default: 3 }),
   kills: integer({ min: 0, max: 1000, default: 6 }),
+  failingKeys: toggle,
 });
 const say = stepPrinter(flags);
 exitOnInterrupt();
@@ -48,29 +54,33 @@ const cluster = await ProcessCluster.launch({ flags: withoutElections });
 await cluster.untilAllVote();
 const settings = sdkSettingsOf(cluster);
 const client = await connect({ ...settings, deadline: '1min' });
-for (const log of logs) await client.logs.create(log);
-say(`writing ${flags.records} records to each of ${logs.length} logs`);
-for (const log of logs) await fill(client.log(log), flags.records);
-
-const [plain, consumed] = [[], []] as [number[], number[]];
-for (let round = 0; round < flags.rounds; round += 1) {
-  plain.push(await readAll(client));
-  consumed.push(await consumeAll(client, `round-${round}`));
-  say(`round ${round + 1}: reading ${plain.at(-1)} records/s, as a group ${consumed.at(-1)}`);
-}
-const saves = await measureSaves();
-say(`1,000 members join in ${saves.joinMs} ms, and take ${saves.saveCorePercent} % of a core`);
-const init = { ...settings, group: 'handover', logs };
-const handover = flags.kills === 0 ? undefined : await new Handovers(init, client).measure(flags.kills);
+const result = flags.failingKeys ? await new FailingKeys(cluster, client).measure(say) : await measureHealthy();
 await client.close();
-const result = {
-  recordsPerSecond: median(consumed),
-  ratioToRead: rounded(median(consumed) / median(plain), 2),
-  ...handover,
-  ...saves,
-};
 printResult(flags, result);
 await cluster.stop();
+
+async function measureHealthy(): Promise<object> {
+  for (const log of logs) await client.logs.create(log);
+  say(`writing ${flags.records} records to each of ${logs.length} logs`);
+  for (const log of logs) await fill(client.log(log), flags.records);
+
+  const [plain, consumed] = [[], []] as [number[], number[]];
+  for (let round = 0; round < flags.rounds; round += 1) {
+    plain.push(await readAll(client));
+    consumed.push(await consumeAll(client, `round-${round}`));
+    say(`round ${round + 1}: reading ${plain.at(-1)} records/s, as a group ${consumed.at(-1)}`);
+  }
+  const saves = await measureSaves();
+  say(`1,000 members join in ${saves.joinMs} ms, and take ${saves.saveCorePercent} % of a core`);
+  const init = { ...settings, group: 'handover', logs };
+  const handover = flags.kills === 0 ? undefined : await new Handovers(init, client).measure(flags.kills);
+  return {
+    recordsPerSecond: median(consumed),
+    ratioToRead: rounded(median(consumed) / median(plain), 2),
+    ...handover,
+    ...saves,
+  };
+}
 
 /** Reads all logs at the same time, without a group. */
 async function readAll(client: Commitlog): Promise<number> {
