@@ -124,12 +124,26 @@ Example:
 }
 
 function printList(found: readonly GroupSummary[], { print }: Invocation): void {
-  const lines = found.map(({ name, memberCount, logCount, createTimeMs }) => {
-    return { group: name, members: memberCount, logs: logCount, created: moment(createTimeMs) };
+  const lines = found.map(({ name, memberCount, logCount, createTimeMs, failing = 0, paused = [] }) => {
+    return { group: name, members: memberCount, logs: logCount, failing, paused, created: moment(createTimeMs) };
   });
-  const rows = lines.map(({ group, members, logs, created }) => [group, count(members), count(logs), created]);
-  const columns = ['group', numeric('workers'), numeric('logs'), 'created'];
-  print({ json: { groups: lines }, lines, text: lines.length === 0 ? 'no groups\n' : table(columns, rows) });
+  const rows = lines.map(({ group, members, logs, failing, paused, created }) => [
+    group,
+    count(members),
+    count(logs),
+    count(failing),
+    paused.join(', ') || '-',
+    created,
+  ]);
+  const columns = ['group', numeric('workers'), numeric('logs'), numeric('failing'), 'paused', 'created'];
+  const advice = lines.some(({ failing }) => failing > 0)
+    ? '\nwarning: failing jobs hold back their keys, and `commitlog group jobs GROUP` lists them. Remove the cause, use `group skip`, or let the worker skip such jobs with giveUp() or maxAttempts\n'
+    : '';
+  print({
+    json: { groups: lines },
+    lines,
+    text: lines.length === 0 ? 'no groups\n' : `${table(columns, rows)}${advice}`,
+  });
 }
 
 function printMoved(

@@ -81,6 +81,11 @@ it('the list and the description of a group show a job that keeps failing', asyn
   work({ retry: [...Array(9).fill('1ms'), '1h'] }, () => Promise.reject(new Error('down')));
   await expect.poll(() => Array.fromAsync(client.groups.list())).toMatchObject([{ failing: 1 }]);
   expect((await run('group describe g')).out).toMatch(/"orders" is held back by 1 job.*group skip.*giveUp/);
+  await client.groups.pause('g');
+  const { out } = await run('group list');
+  expect(out).toMatch(/failing +paused +created\n +g +1 +1 +1 +\* /);
+  expect(out).toMatch(/group jobs.*group skip.*giveUp.*maxAttempts/);
+  expect(JSON.parse((await run('group list --json')).out)).toMatchObject({ groups: [{ failing: 1, paused: ['*'] }] });
 });
 
 it.each([
