@@ -127,6 +127,6 @@ export const assignedMutants: readonly Mutant[] = [
     name: 'assigned-joins-native-members',
     isRare: true,
     trap: 'a client with the new protocol joins while a member of the SDK has the logs',
-    patches: [{ file: 'kafka/kafka-groups.ts', find: 'if (isJoin) takeFrom', replace: 'if (false) takeFrom' }],
+    patches: [{ file: 'kafka/kafka-groups.ts', find: 'if (isJoin) admitMember', replace: 'if (false) admitMember' }],
   },
 ];

@@ -216,7 +216,7 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'kafka/kafka-groups.ts',
-        find: "takeFromNativeMembers(group, nowMs, 'INCONSISTENT_GROUP_PROTOCOL');\n        group.kafka.join(",
+        find: 'admitMember(group, nowMs);\n        group.kafka.join(',
         replace: 'group.kafka.join(',
       },
     ],

@@ -1,4 +1,5 @@
 import { type Clock, type Timer, untilAborted } from '@commitlog/runtime';
+import { shellArgument } from '@commitlog/runtime/internal';
 import type { IndexedLog, LogIndex } from '../logs/log-index.js';
 import { isNewer } from '../logs/subscriptions.js';
 import type { Rounds } from '../rounds/rounds.js';
@@ -77,7 +78,7 @@ export class KafkaGroups {
       isCreating: request.memberId === '',
       growth: (group) => memberGrowth(group, group.kafka.growthBy(request)),
       send: (group, ticket, nowMs) => {
-        takeFromNativeMembers(group, nowMs, 'INCONSISTENT_GROUP_PROTOCOL');
+        admitMember(group, nowMs);
         group.kafka.join(request, ticket, nowMs);
       },
     });
@@ -106,7 +107,7 @@ export class KafkaGroups {
       isCreating: isJoin,
       growth: (group) => memberGrowth(group, group.kafka.growthBy(request)),
       send: (group, ticket, nowMs) => {
-        if (isJoin) takeFromNativeMembers(group, nowMs, 'INCONSISTENT_GROUP_PROTOCOL');
+        if (isJoin) admitMember(group, nowMs);
         group.kafka.memberHeartbeat(request, ticket, nowMs);
       },
     });
@@ -365,6 +366,15 @@ function rosterOf(group: Group, nowMs: number): Roster {
   return members.length === 0
     ? group.kafka.roster
     : { ...group.kafka.roster, phase: 'stable', assignor: undefined, members };
+}
+
+/** Kafka's clients may assign partitions themselves, so a pause can only keep them out. */
+function admitMember(group: Group, nowMs: number): void {
+  if (group.record.paused !== undefined) {
+    const message = `the group is paused: run \`commitlog group resume ${shellArgument(group.name)}\`, or use another group`;
+    throw new GroupRefusal('INCONSISTENT_GROUP_PROTOCOL', message);
+  }
+  takeFromNativeMembers(group, nowMs, 'INCONSISTENT_GROUP_PROTOCOL');
 }
 
 /** Takes the logs from members of the SDK that have expired. @throws `code` if one is alive */

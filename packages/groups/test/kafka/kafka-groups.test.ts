@@ -5,7 +5,7 @@ import { rewindLogs } from '../../src/restore/cursor-rewind.js';
 import { rewindRestored } from '../../src/restore/restored-logs.js';
 import { KeyCount } from '../../src/rounds/key-count.js';
 import { TestGroups } from '../groups.js';
-import { joinRequest } from '../kafka-requests.js';
+import { heartbeatRequest, joinRequest } from '../kafka-requests.js';
 
 const tool = { memberId: '', generation: -1 };
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
@@ -59,6 +59,20 @@ it('gives a member of the SDK a committed offset beyond the end as the end', asy
   await expect(commit(1)).rejects.toMatchObject({ code: 'UNKNOWN_MEMBER_ID' });
   const join = groups.coordinator.kafka.join('billing', joinRequest('a'));
   await expect(groups.system.result(join)).rejects.toMatchObject({ code: 'INCONSISTENT_GROUP_PROTOCOL' });
+});
+
+it('refuses members of both protocols while the group is paused', async () => {
+  const { groups, system } = await opened();
+  const { kafka, parts } = groups.coordinator;
+  const member = groups.member();
+  await member.sync();
+  await member.leave();
+  parts.rounds.current('billing')!.setPaused(['orders/*']);
+  const refusal = { code: 'INCONSISTENT_GROUP_PROTOCOL', message: expect.stringContaining('group resume billing') };
+  await expect(system.result(kafka.memberHeartbeat('billing', heartbeatRequest('a')))).rejects.toMatchObject(refusal);
+  await expect(system.result(kafka.join('billing', joinRequest('b')))).rejects.toMatchObject(refusal);
+  parts.rounds.current('billing')!.setPaused([]);
+  expect(await system.result(kafka.join('billing', joinRequest('b')))).toMatchObject({ memberId: 'b' });
 });
 
 it('lets a member of the SDK supersede dead letters after a rewind', async () => {
