@@ -2,7 +2,7 @@ import { ownCopy } from '@commitlog/catalog';
 import { pagesOf } from '@commitlog/cluster';
 import { baseOffsetOf } from '@commitlog/record';
 import type { ServedLog } from '@commitlog/replicated-log';
-import { type Clock, withTimeout } from '@commitlog/runtime';
+import { type Clock, Pace, TaskLimit, withTimeout } from '@commitlog/runtime';
 import { CursorScan, decodeGroup, groupKeys, parseGroupKey, type StoredCursor } from '../state/group-records.js';
 import { isIdleKafkaGroup } from '../state/kafka-use.js';
 import { shownProgress } from '../state/shares.js';
@@ -33,10 +33,20 @@ export interface GroupLagComponents extends WaitingLogsComponents {
   readonly ledLog: (id: string) => { readonly name: string; readonly log: ServedLog } | undefined;
 }
 
+/** The cursor of a group in a log that this node leads. */
+interface LedCursor {
+  readonly group: string;
+  readonly name: string;
+  readonly log: ServedLog;
+  readonly stored: StoredCursor | undefined;
+}
+
 /** Maximum number of results, so that the metrics of a node stay small. */
 const lagsMax = 1000;
-/** Limit for finding the last record that is due. */
+/** Time for finding the last records that are due, in all logs together. */
 const searchMsMax = 1000;
+/** Number of logs that are searched at the same time. */
+const searchingMax = 64;
 
 /**
  * The groups that read the logs which this node leads, failing ones and the largest lag first. So
@@ -46,26 +56,10 @@ const searchMsMax = 1000;
 export async function groupLags(components: GroupLagComponents): Promise<readonly GroupLag[]> {
   const { logs, ledLog } = components;
   const isLed = (id: string): boolean => ledLog(id) !== undefined;
-  const found: GroupLag[] = [];
-  const add = async (group: string, id: string, stored?: StoredCursor): Promise<void> => {
-    const { cursor = 0, skipped = 0, skippedBefore = 0, delayMs = 0 } = stored ?? {};
+  const cursors: LedCursor[] = [];
+  const add = (group: string, id: string, stored?: StoredCursor): void => {
     const led = ledLog(id);
-    if (led === undefined) return;
-    const { firstOffset, endOffset } = led.log;
-    const lag = Math.max(endOffset - Math.max(cursor, firstOffset), 0);
-    const nowMs = components.clock.wallMs();
-    const dueEnd = delayMs > 0 && lag > 0 ? await offsetAfter(nowMs - delayMs, led.log, components.clock) : endOffset;
-    const unfinished = unfinishedFrom({ offset: firstOffset, endOffset: dueEnd }, stored, nowMs);
-    const failing = stored === undefined ? 0 : failingIn(stored);
-    found.push({
-      group,
-      log: led.name,
-      lag,
-      unfinished,
-      ...(failing > 0 && { failing }),
-      skipped: skipped + skippedBefore,
-      ...(stored && shownProgress(stored)),
-    });
+    if (led !== undefined) cursors.push({ ...led, group, stored });
   };
   // Before the scan, which passes over the cursors in other logs.
   const led = new Map(logs.map((log) => [log.id, log]));
@@ -83,21 +77,50 @@ export async function groupLags(components: GroupLagComponents): Promise<readonl
       const next = scan.next(entry, (id) => led.has(id) || isLed(id));
       if (next === undefined) continue;
       group.begun.add(next.log);
-      await add(name, next.log, next.stored);
+      add(name, next.log, next.stored);
     }
   }
-  for await (const { group, log } of waitingLogs(groups.values(), [...led.values()], components)) await add(group, log);
+  for await (const { group, log } of waitingLogs(groups.values(), [...led.values()], components)) add(group, log);
+  const dueEnds = await dueEndsOf(cursors, components.clock);
+  const found: GroupLag[] = [];
+  const pace = new Pace(components);
+  for (const cursor of cursors) {
+    await pace.next();
+    found.push(lagOf(cursor, dueEnds.get(cursor), components.clock.wallMs()));
+  }
   return found.sort((one, other) => (other.failing ?? 0) - (one.failing ?? 0) || other.lag - one.lag).slice(0, lagsMax);
 }
 
-/** The offset of the first record after a time. */
-async function offsetAfter(timeMs: number, log: ServedLog, clock: Clock): Promise<number> {
-  const search = async (signal: AbortSignal): Promise<number> => {
-    for await (const { bytes } of log.read({ from: { time: timeMs + 1 }, uncommitted: true, maxBytes: 1, signal })) {
-      if (bytes.length > 0) return baseOffsetOf(bytes);
+/** For the cursors of delayed groups: the offset of the first record that is not due. */
+async function dueEndsOf(cursors: readonly LedCursor[], clock: Clock): Promise<ReadonlyMap<LedCursor, number>> {
+  const dueEnds = new Map<LedCursor, number>();
+  const delayed = cursors.filter(({ log, stored }) => stored?.delayMs && stored.cursor < log.endOffset);
+  const turns = new TaskLimit(searchingMax);
+  const search = async (cursor: LedCursor, signal: AbortSignal): Promise<void> => {
+    signal.throwIfAborted();
+    const from = { time: clock.wallMs() - cursor.stored!.delayMs! + 1 };
+    for await (const { bytes } of cursor.log.read({ from, uncommitted: true, maxBytes: 1, signal })) {
+      if (bytes.length > 0) return void dueEnds.set(cursor, baseOffsetOf(bytes));
     }
-    return log.endOffset;
   };
-  // For example, its bucket may be down. All records then count, which hides no backlog.
-  return await withTimeout({ timeoutMs: searchMsMax }, clock, search).catch(() => log.endOffset);
+  // A bucket may be down, for example. All records of its logs then count, which hides no backlog.
+  await withTimeout({ timeoutMs: searchMsMax }, clock, (signal) =>
+    Promise.allSettled(delayed.map((cursor) => turns.run(() => search(cursor, signal)))),
+  );
+  return dueEnds;
+}
+
+function lagOf({ group, name, log, stored }: LedCursor, dueEnd: number | undefined, nowMs: number): GroupLag {
+  const { cursor = 0, skipped = 0, skippedBefore = 0 } = stored ?? {};
+  const { firstOffset, endOffset } = log;
+  const failing = stored === undefined ? 0 : failingIn(stored);
+  return {
+    group,
+    log: name,
+    lag: Math.max(endOffset - Math.max(cursor, firstOffset), 0),
+    unfinished: unfinishedFrom({ offset: firstOffset, endOffset: dueEnd ?? endOffset }, stored, nowMs),
+    ...(failing > 0 && { failing }),
+    skipped: skipped + skippedBefore,
+    ...(stored && shownProgress(stored)),
+  };
 }
