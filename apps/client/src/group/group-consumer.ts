@@ -189,7 +189,7 @@ export class GroupConsumer<T> implements Consumer<T> {
     const processorOf: ProcessorOf = (worker, attempts) => {
       const init = { codec, handler: this.#observer.transformer(handler), outputCodec: target.codec };
       const output = new StepWriter({ group, to: target.to }, worker, components);
-      return new TransformProcessor(init, worker, { ...this.#forSteps(attempts), output });
+      return new TransformProcessor(init, worker, { ...this.#forSteps(worker, attempts), output });
     };
     // The target is not checked yet.
     return this.#start('transform', check, processorOf, target?.to);
@@ -210,8 +210,7 @@ export class GroupConsumer<T> implements Consumer<T> {
     const init = { group, memberId: this.memberId, codec, handler: encoding };
     const onError = (error: CommitlogError): void => this.#events.callFailed(error);
     const processorOf: ProcessorOf = (worker, attempts) => {
-      const giveBack = (): void => this.#member!.giveBack(worker);
-      return new TransactProcessor(init, worker, { ...this.#forSteps(attempts), world, onError, giveBack });
+      return new TransactProcessor(init, worker, { ...this.#forSteps(worker, attempts), world, onError });
     };
     return this.#start('transact', () => requireHandler(handler, 'transact', options), processorOf);
   }
@@ -287,8 +286,9 @@ export class GroupConsumer<T> implements Consumer<T> {
     this.#onClosed();
   }
 
-  #forSteps(attempts: Attempts): StepsComponents {
-    return { attempts, clock: this.#with.world.clock, fail: this.#fail };
+  #forSteps(worker: LogWorker, attempts: Attempts): StepsComponents {
+    const giveBack = (): void => this.#member!.giveBack(worker);
+    return { attempts, clock: this.#with.world.clock, fail: this.#fail, giveBack };
   }
 
   /**

@@ -1,9 +1,9 @@
-import { partitionOf } from '@commitlog/api/client';
+import { decodeProgress, type groupsV1, partitionOf } from '@commitlog/api/client';
 import type { RecordInput } from '@commitlog/record';
 import { describe, expect, test } from 'vitest';
 import { keylessPartitionOf } from '../../src/group/results/written-results.js';
 import type { GroupProducer, GroupWorld, ProducerOwner } from '../../src/group/world.js';
-import { CommitlogError, text } from '../../src/index.js';
+import { CommitlogError, retryLater, text } from '../../src/index.js';
 import { encodedParts } from '../../src/transaction/routed-parts.js';
 import { ModelWorld } from './model.js';
 
@@ -11,6 +11,8 @@ import { ModelWorld } from './model.js';
 class World extends ModelWorld {
   refusal = new CommitlogError('INVALID_ARGUMENT', 'no shouting', { outcome: 'not-applied' });
   isRefusing = true;
+  correct = (value: string): string => value;
+  readonly calls: string[] = [];
   readonly errors: string[] = [];
   readonly transactor: NonNullable<GroupWorld['transactor']> = {
     encode: (parts, codec) => encodedParts(parts, codec, { nowMs: 0, random: this.random }),
@@ -26,6 +28,18 @@ class World extends ModelWorld {
     return { ...producer, append: (records) => this.#admit(records).then(() => producer.append(records)) };
   }
 
+  /** Gives a released log to its member again. */
+  override async sync(request: groupsV1.SyncRequest): Promise<groupsV1.SyncResponse> {
+    const [held] = request.members[0]!.held;
+    const [log] = this.assigned;
+    if (held?.isReleased && held.epoch === log?.epoch) {
+      const { cursor = log.cursor, unfinishedOffset } = held;
+      const saved = BigInt(Math.max(Number(cursor), this.cursors.get('in') ?? 0));
+      this.assigned = [{ ...log, epoch: log.epoch + 1, cursor: saved, isUnfinished: unfinishedOffset !== undefined }];
+    }
+    return await super.sync(request);
+  }
+
   /** Copies each value of `in` to `out`, except for `-`. */
   start(how: 'transact' | 'transform', epoch = 1, limit: { maxAttempts?: number } = { maxAttempts: 1 }) {
     this.assign('in', { epoch });
@@ -33,7 +47,8 @@ class World extends ModelWorld {
     const on = { retry() {}, deadLetter() {}, error: ({ message }: Error) => this.errors.push(message) };
     const consumer = this.consumer({ logs: 'in', ...limit, on });
     const resultsOf = (value: string) => {
-      return value === '-' ? [] : [{ value, key: value[0]! }];
+      this.calls.push(value);
+      return value === '-' ? [] : [{ value: this.correct(value), key: value[0]! }];
     };
     const running =
       how === 'transact'
@@ -69,7 +84,31 @@ describe.each(['transact', 'transform'] as const)('%s', (how) => {
     expect([await ended, world.valuesOf('in.dead')]).toMatchObject([{ code: refusal.code }, []]);
   });
 
-  test('by default writes refused results again, before any later ones', async () => {
+  test('runs the handler again from a record whose results were refused', async () => {
+    const world = Object.assign(new World(), { progress: new Map() });
+    world.put('in', 'a', '-', 'b!', 'c');
+    world.start(how, 1, {});
+    await world.pass(5000);
+    world.correct = (value) => value.replace('!', '');
+    await world.pass(10_000);
+    expect([world.valuesOf('out'), world.cursors.get('in'), world.errors]).toEqual([['a', 'b', 'c'], 4, []]);
+    expect(world.calls.join('')).toMatch(/^a-b!c(b!){3,}c$/);
+  });
+
+  test('counts the attempts of a refused record while a later one fails', async () => {
+    const world = Object.assign(new World(), { progress: new Map() });
+    world.put('in', 'a!', 'b');
+    world.correct = (value) => {
+      if (value === 'b') throw retryLater({ after: '1h' });
+      return value;
+    };
+    world.start(how, 1, { maxAttempts: 3 });
+    await world.pass(5000);
+    expect([world.calls.filter((value) => value === 'a!').length, world.valuesOf('in.dead')]).toEqual([3, ['a!']]);
+    expect(decodeProgress(world.progress.get('in')!.data!)!.lanes).toMatchObject([{ offset: 1 }]);
+  });
+
+  test('without stored progress, writes refused results again, before any later ones', async () => {
     const world = new World();
     world.put('in', 'a', 'b!', 'c');
     world.start(how, 1, {});
@@ -81,7 +120,7 @@ describe.each(['transact', 'transform'] as const)('%s', (how) => {
   });
 
   test('lets an operator skip a record whose results are refused', async () => {
-    const world = new World();
+    const world = Object.assign(new World(), { progress: new Map() });
     world.put('in', 'a!', 'b');
     world.start(how, 1, {});
     await world.pass(10_000);
@@ -123,6 +162,24 @@ test('transform does not repeat the results that other partitions took from a re
     void consumer.close();
     await world.pass(5000);
   }
+});
+
+test('transform writes each result once if a partition refuses one several times', async () => {
+  const [a, b] = [0, 1].map((at) =>
+    Array.from('abcdefgh').find((key) => partitionOf(key, { count: 2, hash: 'crc32' }) === at),
+  );
+  const world = Object.assign(new World(), { progress: new Map() });
+  world.partitioned.set('out', 2);
+  world.put('in', `${a}0`, `${a}1`, `${b}2`, `${b}3!`, `${a}4`, `${b}5`);
+  world.start('transform', 1, {});
+  await world.pass(5000);
+  world.correct = (value) => value.replace('!', '');
+  await world.pass(10_000);
+  expect([`${world.valuesOf('out/0')}`, `${world.valuesOf('out/1')}`, world.errors]).toEqual([
+    `${a}0,${a}1,${a}4`,
+    `${b}2,${b}3,${b}5`,
+    [],
+  ]);
 });
 
 test('transform loses no result if a corrected program gives a key to a refused one', async () => {

@@ -79,6 +79,10 @@ export class Retries {
     this.#all.delete(offset);
   }
 
+  deleteAfter(offset: number): void {
+    for (const each of this.#all.keys()) if (each > offset) this.#all.delete(each);
+  }
+
   clear(): void {
     this.#all.clear();
   }

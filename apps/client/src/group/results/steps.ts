@@ -2,7 +2,8 @@
  * `transform` and `transact` write the results of consecutive records together, as a step. While
  * one step is written, the next collects results. If a step is refused because of its content, its
  * halves are written one after the other, until the record at fault is alone. That counts as a
- * failed attempt. The next one writes the same results, because the handler has had later records.
+ * failed attempt. The handler has had later records meanwhile, so the next attempt begins with a
+ * handover: the next owner runs the handler from that record on, and skips the written results.
  */
 import type { RecordInput, RecordView } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
@@ -45,6 +46,7 @@ export interface StepOutput<R> {
 
 /** What the steps need of their `LogWorker`. */
 export interface StepsWorker extends CallingWorker {
+  readonly unfinishedSeek: object | undefined;
   processed(offset: number): void;
   waitWhile(leftMs: () => number): Promise<void>;
 }
@@ -54,6 +56,8 @@ export interface StepsComponents {
   readonly clock: Clock;
   /** Stops the consumer. */
   readonly fail: (error: CommitlogError) => void;
+  /** Releases the log, so that the group assigns it again. */
+  readonly giveBack: () => void;
 }
 
 /** A step that still collects results. */
@@ -80,6 +84,8 @@ export class Steps<R> {
   readonly #changes = new Changes();
   #next: OpenStep<R> | undefined;
   #isWriting = false;
+  /** The record whose next attempt is left to the next owner. */
+  #givenBackOffset: number | undefined;
   /** Set when a step was given up, so that no later one may move the cursor. */
   #end: 'final' | 'until a seek' | undefined;
 
@@ -134,11 +140,15 @@ export class Steps<R> {
     if (offset > step.nextOffset) step.gapOffset ??= step.nextOffset;
     step.nextOffset = offset + 1;
     if (!this.#isWriting) void this.#writeAll();
-    return true;
+    // If its results are refused again, the handler would get the later records once more.
+    if (this.#worker.retries.get(offset)?.attempts) await this.idle();
+    return !this.isOver;
   }
 
   async idle(): Promise<void> {
     while (this.#isWriting) await this.#changes.next();
+    // Progress has room for the attempts of only one record.
+    if (this.#givenBackOffset !== undefined) this.#worker.retries.deleteAfter(this.#givenBackOffset);
   }
 
   sought(): void {
@@ -183,11 +193,20 @@ export class Steps<R> {
       const last = this.#with.attempts.failed(worker, { ...handled, error, signal: worker.contexts.signal });
       if (last !== undefined && !this.#with.attempts.writesDeadLetters) this.#with.fail(error);
       if (last !== undefined) return await this.#giveUp(handled, last);
+      worker.processed(offset);
       await worker.waitWhile(() => worker.retries.waitMs(offset));
       if (!(await worker.mayWriteLetter()) || worker.isStopping) return this.#leave();
       const { error: skipped, attempts = 0 } = worker.notes.decisionOn(offset) ?? {};
       if (skipped !== undefined) return await this.#giveUp(handled, { log, offset, error: skipped, attempts });
+      // Otherwise a handover would lose the attempts or the seek, so the same results go again.
+      if (worker.saves.isStored && worker.unfinishedSeek === undefined) return this.#giveBack(offset);
     }
+  }
+
+  #giveBack(offset: number): 'unfinished' {
+    this.#givenBackOffset = offset;
+    this.#with.giveBack();
+    return 'unfinished';
   }
 
   async #giveUp(refused: Handled<R>, last: FailedRecord): Promise<'written' | 'unfinished'> {

@@ -35,8 +35,6 @@ export interface TransactProcessorInit<T> {
 export interface TransactProcessorComponents extends StepsComponents {
   readonly world: Pick<GroupWorld, 'random' | 'transactor'>;
   readonly onError: (error: CommitlogError) => void;
-  /** Releases the log, so that the group assigns it again. */
-  readonly giveBack: () => void;
 }
 
 /**
