@@ -13,7 +13,7 @@ export class SimulatedProcess {
   isDead = false;
   /** Whether another node passes its calls on to the coordinator. */
   isForwarded = false;
-  /** Whether its members name no format of progress, like those of a `for await` loop. */
+  /** Whether its members name no format of progress, like a read with a cursor. */
   namesNoFormat = false;
   /** Its connection to the coordinator, as the coordinator sees it. */
   connection: { closedMs: number | undefined } = { closedMs: undefined };

@@ -324,7 +324,7 @@ export class GroupConsumer<T> implements Consumer<T> {
         matchesDeadLetters,
         outputLog,
         takesReplays: world.readDeadLetters !== undefined,
-        progressFormat: how === 'for await' ? undefined : progressFormatOf(lanes?.by ?? 'log'),
+        progressFormat: progressFormatOf(lanes?.by ?? 'log'),
         sharesKeys: lanes?.isShared,
         delayMs: this.#settings.delayMs,
       },

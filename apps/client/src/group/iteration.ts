@@ -13,6 +13,7 @@ import type { HandlerCall } from './handlers/handler-calls.js';
 import type { HandlerContexts } from './handlers/handler-contexts.js';
 import { sliceMs } from './log-worker.js';
 import type { Processor } from './processor.js';
+import type { JobNotes } from './progress/job-notes.js';
 
 interface IterationComponents {
   readonly clock: Clock;
@@ -27,6 +28,7 @@ interface IterationWorker extends AttemptsWorker {
   readonly contexts: HandlerContexts;
   readonly isOver: boolean;
   readonly isReady: boolean;
+  readonly notes: JobNotes;
   readonly slowHandler: groupsV1.SlowHandler | undefined;
   beforeRetry(offset: number): Promise<void>;
   beginCall(offset: number): HandlerCall;
@@ -162,7 +164,7 @@ class IterationProcessor<T> implements Processor {
   #taken: number | undefined;
   #call: HandlerCall | undefined;
   #wasAckedLate = false;
-  /** A record that the loop does not get: it cannot be decoded, or is a dead letter already. */
+  /** A record that the loop does not get: it cannot be decoded, is skipped, or is a dead letter. */
   #withheld: { readonly view: RecordView; readonly error: unknown } | undefined;
   /** A record that the codec gets again, before the next one. */
   #again: RecordView | undefined;
@@ -227,11 +229,13 @@ class IterationProcessor<T> implements Processor {
       this.#worker.touch();
       return undefined;
     }
-    if (this.#worker.letters.has(next.value)) return this.#withhold(next.value);
+    if (this.#worker.letters.has(next.value) || this.#skipOf(next.value)) return this.#withhold(next.value);
     try {
       const earlierEnd = this.#last === undefined ? this.#worker.cursor : this.#givenOffset;
       const record = new ConsumedRecord(next.value, this.#batch!, this.#codec, this.#owner, earlierEnd);
       this.#taken = next.value.offset;
+      // The cursor may stay before it for long.
+      this.#worker.retries.delete(next.value.offset);
       // Calls of `next` may overlap.
       this.#call ??= this.#worker.beginCall(record.offset);
       this.#last = record;
@@ -241,6 +245,12 @@ class IterationProcessor<T> implements Processor {
     } catch (error) {
       return this.#withhold(next.value, error);
     }
+  }
+
+  /** Present if an operator has skipped the record. */
+  #skipOf({ offset }: RecordView): FailedRecord | undefined {
+    const { error, attempts = 0 } = this.#worker.notes.decisionOn(offset) ?? {};
+    return error && { log: this.#owner.log, offset, error, attempts };
   }
 
   #withhold(view: RecordView, error?: unknown): undefined {
@@ -277,7 +287,8 @@ class IterationProcessor<T> implements Processor {
     const worker = this.#worker;
     const last = worker.letters.has(view)
       ? { log: worker.assigned.log, offset: view.offset, error, attempts: 1 }
-      : this.#attempts.failed(worker, { view, place: this.#batch!, error, signal: worker.contexts.signal });
+      : (this.#skipOf(view) ??
+        this.#attempts.failed(worker, { view, place: this.#batch!, error, signal: worker.contexts.signal }));
     if (last !== undefined) return await this.#giveUp(view, last);
     await worker.beforeRetry(view.offset);
     [this.#again, this.#withheld] = [view, undefined];
@@ -286,6 +297,7 @@ class IterationProcessor<T> implements Processor {
   async #giveUp(view: RecordView, last: FailedRecord): Promise<void> {
     const isGivenUp = await this.#attempts.giveUp(this.#worker, view, last);
     this.#withheld = undefined;
+    if (isGivenUp) this.#worker.retries.delete(view.offset);
     if (!isGivenUp) this.#views = undefined;
     else if (this.#last === undefined || this.#worker.cursor >= this.#givenOffset)
       this.#worker.processed(view.offset + 1);

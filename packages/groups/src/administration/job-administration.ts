@@ -184,7 +184,7 @@ function requireNotes({ log, group }: JobLog, nowMs: number): void {
   const unable = group.members(nowMs).find(({ logs, report }) => logs.has(log.id) && report?.takesNotes === false);
   if (unable !== undefined) {
     throw unsupported(
-      `the member ${shown(unable.report!.host)} has "${log.name}", and cannot retry or skip single jobs: use a worker that calls run()`,
+      `the member ${shown(unable.report!.host)} has "${log.name}", and cannot retry or skip single jobs: use a consumer of the present release`,
     );
   }
   // The other half is for handovers.
