@@ -9,7 +9,7 @@ import { until } from '../../cluster/waiting.js';
 import { Driver } from '../comparison/driver.js';
 
 const logs = Array.from({ length: 100 }, (_, at) => `failing/${at}`);
-/** With so many logs, each has room for 1,000 unfinished keys. One is left for healthy jobs. */
+/** Among 100 logs, each has room for 1,000 unfinished keys. One is left for healthy jobs. */
 const keys = Array.from({ length: 999 }, (_, at) => `key ${at}`);
 const sliceMs = 15_000;
 /** Time between two jobs of the healthy groups. */

@@ -1,4 +1,4 @@
-/** The workers of `failing-keys.ts`. Arguments: the SDK's URL, its settings, and a healthy group. */
+/** The workers of `failing-keys.ts`. Arguments: the SDK's URL, its settings, a healthy group. */
 import { createHistogram } from 'node:perf_hooks';
 import { serve } from '../workers/workload.mjs';
 

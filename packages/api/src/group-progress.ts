@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer';
+import { failingAttemptsMin } from './log-status.js';
 
 const laneKinds = ['log', 'key', 'record', 'key-or-record'] as const;
 
@@ -41,6 +42,8 @@ export interface Retry {
   readonly isPostponed: boolean;
   /** Whether `runBatches` gives this record to the handler alone. Default: false. */
   readonly isSingle?: boolean | undefined;
+  /** Whether it has ended too many processes to run without an operator. Default: false. */
+  readonly isHeld?: boolean | undefined;
 }
 
 /** Maximum number of lanes in each slot, and of those for single records in all slots together. */
@@ -61,8 +64,7 @@ const laneBytes = 21;
 const frontsBytes = 6 * slotCount;
 /** Length of the counts as text. With the most lanes, longer ones would not fit into the store. */
 const countCharactersMax = 3 * lanesMax * slotCount;
-/** Progress stored by release 0.3.0 may also have the flag 2, which is ignored. */
-const flags = { isPostponed: 1, isSingle: 4 } as const;
+const flags = { isPostponed: 1, isHeld: 2, isSingle: 4 } as const;
 
 /** Each kind has its own format, because a release that read it as another would skip records. */
 export function progressFormatOf(by: LaneKind): string {
@@ -87,7 +89,10 @@ export function encodeProgress({ front, fronts = [], lanes }: Progress): Encoded
   const bytes = Buffer.alloc(frontBytes + lanes.length * laneBytes + (ahead.length > 0 ? frontsBytes : 0));
   let at = bytes.writeDoubleLE(front);
   for (const { hash, offset, retry } of lanes) {
-    const set = (retry?.isPostponed ? flags.isPostponed : 0) | (retry?.isSingle ? flags.isSingle : 0);
+    const set =
+      (retry?.isPostponed ? flags.isPostponed : 0) |
+      (retry?.isHeld ? flags.isHeld : 0) |
+      (retry?.isSingle ? flags.isSingle : 0);
     at = bytes.writeUIntLE(hash, at, 6);
     at = bytes.writeUIntLE(front - offset, at, 6);
     at = bytes.writeUIntLE(retry === undefined ? 0 : Math.max(1, retry.dueAtMs), at, 6);
@@ -113,10 +118,13 @@ export function decodeProgress(data: Uint8Array, counts: readonly number[] = [])
     const last = bytes.readUIntLE(at + 18, 3);
     const isPostponed = (last & flags.isPostponed) !== 0;
     const isSingle = (last & flags.isSingle) !== 0;
+    const attempts = last >>> 3;
+    // Release 0.3.0 gave this flag another meaning.
+    const isHeld = (last & flags.isHeld) !== 0 && attempts >= failingAttemptsMin ? true : undefined;
     lanes.push({
       hash: bytes.readUIntLE(at, 6),
       offset: front - bytes.readUIntLE(at + 6, 6),
-      retry: dueAtMs === 0 ? undefined : { attempts: last >>> 3, dueAtMs, isPostponed, isSingle },
+      retry: dueAtMs === 0 ? undefined : { attempts, dueAtMs, isPostponed, isSingle, isHeld },
       count: counts[lanes.length],
     });
   }

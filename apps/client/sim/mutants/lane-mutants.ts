@@ -78,7 +78,7 @@ export const laneMutants: readonly Mutant[] = [
   {
     name: 'lanes-attempts-begin-again',
     trap: 'the next owner does not know the failed attempts',
-    patches: [{ file: 'packages/api/src/group-progress.ts', find: 'attempts: last', replace: 'attempts: 0' }],
+    patches: [{ file: 'packages/api/src/group-progress.ts', find: 'attempts = last >>> 3', replace: 'attempts = 0' }],
   },
   {
     name: 'lanes-delay-ends-with-a-handover',

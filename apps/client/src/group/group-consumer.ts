@@ -19,6 +19,7 @@ import { BatchProcessor, type BatchProcessorInit } from './batch-processor.js';
 import { ConsumerEvents } from './consumer-events.js';
 import { Attempts } from './dead-letters/attempts.js';
 import { CrashRecovery } from './dead-letters/crash-recovery.js';
+import { guardingHeld } from './dead-letters/held-records.js';
 import { HandlerLimit } from './handlers/handler-limit.js';
 import { RecordIteration } from './iteration.js';
 import { KeyRate } from './lanes/key-rate.js';
@@ -135,7 +136,7 @@ export class GroupConsumer<T> implements Consumer<T> {
       return new LaneProcessor(lanes, worker, {
         clock,
         memories,
-        attempt,
+        attempt: guardingHeld(attempt, worker, attempts),
         total,
         rate,
         onFull: (waiting) => this.#events.full(worker.assigned.log, waiting, group),

@@ -314,7 +314,9 @@ export class LogWorker implements LogWork {
     handler: (input: I, context: HandlerContext) => R | PromiseLike<R>,
     input: I,
   ): R | Promise<R> {
-    const total = 1 + (this.retries.get(offset)?.attempts ?? 0) + (this.recovery?.deathsAt(offset) ?? 0);
+    const retry = this.retries.get(offset);
+    // The attempts of a held record are its deaths.
+    const total = 1 + (retry?.attempts ?? 0) + (retry?.isHeld ? 0 : (this.recovery?.deathsAt(offset) ?? 0));
     this.#with.handlerLimit?.started(this);
     this.partners.limit.started(this);
     return this.#calls.run(this.originOf(offset), this.#checkedMs, (call) =>

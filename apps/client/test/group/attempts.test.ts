@@ -1,4 +1,4 @@
-import { encodeProgress } from '@commitlog/api/client';
+import { decodeProgress, encodeProgress } from '@commitlog/api/client';
 import { afterEach, beforeEach, describe, expect, type MockInstance, test, vi } from 'vitest';
 import { unobserved } from '../../src/connection/consumer-observer.js';
 import { type Codec, giveUp, retryLater, text, type WorkerSettings } from '../../src/index.js';
@@ -16,7 +16,7 @@ type How = 'run' | 'runBatches' | 'loop';
 /** A worker on the records `a:1`, `a:2` and `b:3`. */
 function started(how: How, settings: Partial<WorkerSettings<string>>, handle: (value: string) => void, assigned = {}) {
   const world = new ModelWorld();
-  if (how !== 'loop') world.progress = new Map();
+  world.progress = new Map();
   world.put('in', 'a:1', 'a:2', 'b:3');
   world.assign('in');
   Object.assign(world.assigned[0]!, assigned);
@@ -101,8 +101,9 @@ describe('by default', () => {
     expect([letters(), done]).toEqual([[], ['a:1', 'a:2', 'b:3']]);
   });
 
-  test('a loop gets a record again that has ended ten processes, because no operator can retry it', async () => {
-    const { world, done } = started('loop', {}, () => {}, { losses: 12, deaths: { offset: 0n, count: 10 } });
+  test('without stored progress, a record that has ended ten processes runs again after a minute', async () => {
+    const { world, done } = started('run', {}, () => {}, { losses: 12, deaths: { offset: 0n, count: 10 } });
+    world.progress = undefined;
     await world.pass(70_000);
     expect(done).toEqual(['a:1', 'a:2', 'b:3']);
   });
@@ -120,15 +121,16 @@ describe('by default', () => {
   });
 
   describe.each([
-    [1, []],
-    ['key', ['b:3']],
-  ] as const)('with concurrency %s, a record that has ended ten processes', (concurrency, others) => {
+    ['run', 1, []],
+    ['run', 'key', ['b:3']],
+    ['loop', 1, []],
+  ] as const)('in %s with concurrency %s, a record that has ended ten processes', (how, concurrency, others) => {
     test.each([
       ['retry', []],
       ['dead-letter', ['a:1']],
     ])('waits for the decision %s', async (kind, skipped) => {
       const crashes = { losses: 12, deaths: { offset: 0n, count: 10 } };
-      const { world, done, letters } = started('run', { concurrency }, () => {}, crashes);
+      const { world, done, letters } = started(how, { concurrency }, () => {}, crashes);
       await world.pass(hourMs / 4);
       expect([done, letters()]).toEqual([others, []]);
       expect(warnings.mock.lastCall![0].message).toContain('group skip');
@@ -140,7 +142,60 @@ describe('by default', () => {
   });
 });
 
+describe('a held record whose deaths the cluster has forgotten', () => {
+  /** The progress of a worker that has held `a:1`, and has ended its search. */
+  async function heldProgress(assigned = {}) {
+    const crashes = { losses: 12, deaths: { offset: 0n, count: 10 } };
+    const { world } = started('run', { concurrency: 'key' }, () => {}, { ...crashes, ...assigned });
+    await world.pass(5000);
+    expect(world.requests.at(-1)!.held[0]!.recovery).toMatchObject({ isOver: true });
+    return world.progress!.get('in')!;
+  }
+
+  test('ends only one more process after a retry', async () => {
+    const held = await heldProgress();
+    const lane = BigInt(decodeProgress(held.data!)!.lanes[0]!.hash);
+    const jobs = { busyLanes: [], notes: [{ id: 1, offset: 0n, lane, outcome: { kind: 'retry', attempts: 10 } }] };
+    let atCrash: typeof held | undefined;
+    const crash = (): void => {
+      atCrash ??= retrying.world.progress!.get('in');
+    };
+    const retrying = started('run', { concurrency: 'key' }, crash);
+    retrying.world.progress!.set('in', held);
+    await retrying.world.pass(3000);
+    Object.assign(retrying.world.assigned[0]!, { jobs });
+    await retrying.world.pass(3000);
+    expect([retrying.done, retrying.world.cursors.get('in')]).toEqual([['a:1', 'a:2'], 3]);
+
+    const next = started('run', { concurrency: 'key' }, () => {}, { losses: 1 });
+    next.world.progress!.set('in', atCrash!);
+    await next.world.pass(hourMs / 4);
+    expect([next.done, next.letters()]).toEqual([[], []]);
+  });
+
+  test('becomes a dead letter at half of its retention, without running again', async () => {
+    const retention = { retentionMs: 2n * BigInt(new ModelWorld().clock.wallMs()) + 100_000n };
+    const held = await heldProgress(retention);
+    const { world, done, letters } = started('run', { concurrency: 'key' }, () => {}, retention);
+    world.progress!.set('in', held);
+    await world.pass(60_000);
+    expect([letters(), done]).toEqual([['a:1'], ['a:2']]);
+  });
+});
+
 describe.each(['run', 'runBatches', 'loop'] as const)('in %s, the error of a codec', (how) => {
+  test('is stored with its attempts, so that an operator can skip its record', async () => {
+    const { world, done, letters } = started(how, { codec: codecOf(refusing('a:2')) }, () => {});
+    await world.pass(120_000);
+    expect(world.requests.at(-1)).toMatchObject({ progressFormat: 'log/1', takesNotes: true });
+    const { lanes } = decodeProgress(world.progress!.get('in')!.data!)!;
+    expect(lanes.map(({ offset, retry }) => [offset, retry!.attempts >= 10])).toEqual([[1, true]]);
+    const note = { id: 1, offset: 1n, lane: 0n, outcome: { kind: 'dead-letter', attempts: 10 } };
+    Object.assign(world.assigned[0]!, { jobs: { busyLanes: [], notes: [note] } });
+    await world.pass(3000);
+    expect([done, letters(), world.cursors.get('in')]).toEqual([['a:1', 'b:3'], ['a:2'], 3]);
+  });
+
   test('is a failed attempt', async () => {
     let isDown = true;
     const { world, done, letters } = started(how, { codec: codecOf(refusing('a:2', () => isDown)) }, () => {});

@@ -174,7 +174,7 @@ export class Attempts {
     // An attempt that was interrupted says nothing about the record.
     if (signal.aborted) {
       if (before !== undefined && !worker.isStopping) events.error(interrupted(log, offset));
-      retries.set(offset, { attempts: earlier, isPostponed: false }, 0);
+      retries.set(offset, { attempts: earlier, isPostponed: false, isHeld: before?.isHeld }, 0);
       return undefined;
     }
     const attempts = Math.min(earlier + 1, attemptsMax);

@@ -9,6 +9,7 @@ import type { LogWork } from '../membership/member.js';
 import type { Processor } from '../processor.js';
 import type { GroupWorld } from '../world.js';
 import type { Attempts, AttemptsWorker, PlacedRecord } from './attempts.js';
+import { failureByDeaths, hold } from './held-records.js';
 
 /** What the search needs of its `LogWorker`. */
 interface RecoveringWorker extends AttemptsWorker, GatedLog {
@@ -57,8 +58,6 @@ const patienceMsPerLoss = 5000;
 const withdrawalMsMax = 5000;
 /** Maximum random delay before an attempt, in ms. Other logs get their turn, in varying order. */
 const turnMsMax = 20;
-/** How long a held record waits. No operator can retry one that `group jobs` does not list. */
-const heldMs = { listed: 3650 * 86_400_000, unlisted: 60_000 } as const;
 
 /**
  * Processes a log whose last owners were lost, and finds the record that has ended their processes,
@@ -130,20 +129,14 @@ export class CrashRecovery {
     const failed = this.#failureAt(record.view.offset);
     const wasHeld = worker.retries.get(failed.offset)?.attempts === failed.attempts;
     if (failed.attempts < attempts.deathsMax || wasHeld || this.isFatal(record)) return false;
-    const delayMs = Math.min(
-      attempts.patienceMsFor(worker, record),
-      heldMs[worker.saves.isStored ? 'listed' : 'unlisted'],
-    );
-    worker.retries.set(failed.offset, { attempts: failed.attempts, isPostponed: true }, delayMs);
+    hold(record, failed.attempts, worker, attempts);
     worker.status.failed(failed, { retryOffset: failed.offset });
     attempts.reportFailing(worker, failed);
     return true;
   }
 
   #failureAt(offset: number): FailedRecord {
-    const deaths = this.deathsAt(offset);
-    const error = new Error(`the process ended or stopped responding ${deaths} times while it handled this record`);
-    return { log: this.#worker.assigned.log, offset, error, attempts: deaths };
+    return failureByDeaths(this.#worker.assigned.log, offset, this.deathsAt(offset));
   }
 
   /** As `Attempts.giveUp`, for a record that {@link isFatal}. */

@@ -76,6 +76,7 @@ export class ProgressSaves {
   #newest: groupsV1.Progress;
   #savedSequence: number;
   #discardSequence = 0;
+  #awaitedSequence = 0;
   /** Numbers of finished records: now, in the last report, and in the last one that was saved. */
   #finished = 0;
   #reported = { finished: 0, sequence: 0, front: 0 };
@@ -140,6 +141,17 @@ export class ProgressSaves {
     return this.#isSupported && this.#savedSequence < this.#newest.sequence;
   }
 
+  /** Call this right after a change of the progress that must be stored before work goes on. */
+  saveNextChange(): void {
+    this.#awaitedSequence = this.#nextSequence;
+    this.#with.syncSoon();
+  }
+
+  /** Whether the cluster lacks that change, and will store it. */
+  get awaitsChange(): boolean {
+    return this.isStored && this.#savedSequence < this.#awaitedSequence;
+  }
+
   finished(): void {
     this.#finished += 1;
   }
@@ -168,6 +180,7 @@ export class ProgressSaves {
 
   /** The progress for the next call. Quick handlers need none: their cursor soon says the same. */
   report({ progress, cursor, isNeeded, mayWait }: ProgressState, room: CallRoom): groupsV1.Progress | undefined {
+    this.#isUrgent ||= this.awaitsChange;
     const isRoutine = mayWait && !this.#isUrgent && !this.isBehind && (progress?.lanes.length ?? 0) > smallLanesMax;
     if (isRoutine && room.routineBytes <= 0) {
       this.crowdedReports += 1;

@@ -35,7 +35,7 @@ export class Retries {
 
   set(
     offset: number,
-    { attempts, isPostponed, isSingle, hurried }: Omit<KnownRetry, 'dueAtMs'>,
+    { attempts, isPostponed, isSingle, isHeld, hurried }: Omit<KnownRetry, 'dueAtMs'>,
     delayMs: number,
   ): void {
     const dueAtMs = Math.ceil(this.#clock.wallMs() + delayMs);
@@ -43,6 +43,7 @@ export class Retries {
       attempts,
       isPostponed,
       isSingle,
+      isHeld,
       hurried,
       dueAtMs,
       dueMs: this.#clock.monotonicMs() + delayMs,
