@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import {
   ApiChannel,
-  type ChannelCredentials,
+  ChannelCredentials,
   ClientTls,
   pemFiles,
   type ServiceClient,
@@ -298,7 +298,7 @@ export class ProcessCluster {
   }
 
   credentials(subject: string): ChannelCredentials {
-    return this.#credentials.get(subject)!;
+    return this.#settings.isInsecure ? ChannelCredentials.createInsecure() : this.#credentials.get(subject)!;
   }
 
   /** Waits until all running nodes agree on a leader that has at least this number of voters. */

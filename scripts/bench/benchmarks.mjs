@@ -100,6 +100,12 @@ export const benchmarks = {
     main: 'harness/bench/workers/main.ts',
     builds: ['prepare'],
   },
+  schedules: {
+    measures: 'scheduled records compared with delayed jobs of BullMQ, on one node and on three',
+    minutes: 12,
+    main: 'harness/bench/schedules/main.ts',
+    builds: ['prepare'],
+  },
   kv: {
     measures: 'puts, reads, watches, and the longest pause by a snapshot',
     minutes: 1,

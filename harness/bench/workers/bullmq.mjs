@@ -1,8 +1,9 @@
-/** BullMQ's worker. Arguments: the directory of its installation, and Redis' host and port. */
+/** BullMQ's worker. Arguments: the directory of its installation, and the address of Redis. */
 import { createRequire } from 'node:module';
 import { customers, handlers, jobOf, measureSlice, serve } from './workload.mjs';
 
-const [directory, host, port] = process.argv.slice(2);
+const [directory, address] = process.argv.slice(2);
+const [host, port] = address.split(':');
 const { Queue, Worker } = createRequire(`${directory}/`)('bullmq');
 const backlog = 80_000;
 const connection = { host, port: Number(port) };

@@ -1,11 +1,11 @@
-/** Commitlog's worker. Arguments: the URL of the SDK, and the node's host and port. */
+/** Commitlog's worker. Arguments: the URL of the SDK, and the address of the node. */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { customers, handlers, jobOf, measureRate, measureSlice, serve } from './workload.mjs';
 
-const [sdk, host, port] = process.argv.slice(2);
+const [sdk, servers] = process.argv.slice(2);
 const { connect, json } = await import(sdk);
-const client = await connect({ servers: `${host}:${port}`, insecure: true, codec: json(), deadline: '60s' });
+const client = await connect({ servers, insecure: true, codec: json(), deadline: '60s' });
 const backlog = 700_000;
 const everyCustomer = Array.from({ length: customers }, (_, customer) => customer);
 const isFailing = (customer) => customer % 20 === 0;

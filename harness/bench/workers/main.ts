@@ -11,9 +11,7 @@
  * each 1,000. `sharing` has the rates of one and of four processes on one plain log, each with 20
  * handlers that wait 10 ms.
  */
-import { mkdir } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { integer, readFlags } from '../../../scripts/kit/flags.js';
 import { printResult, stepPrinter } from '../../../scripts/kit/output.js';
 import { median, sum } from '../../../scripts/kit/statistics.js';
@@ -21,11 +19,12 @@ import { exitOnInterrupt } from '../../cluster/interrupt.js';
 import { ProcessCluster } from '../../cluster/process-cluster.js';
 import { peakRssMbOf } from '../../cluster/process-use.js';
 import { installedSdk } from '../../cluster/sdk.js';
-import { eventually } from '../../cluster/waiting.js';
-import { installFromNpm, runTool } from '../../tools/cache.js';
-import { Driver } from '../comparison/driver.js';
+import { runTool } from '../../tools/cache.js';
+import { installBullmq, launchRedis, startDriver } from '../comparison/bullmq.js';
+import type { Driver } from '../comparison/driver.js';
 import { settle } from '../comparison/meter.js';
 
+const ownProgram = new URL('commitlog.mjs', import.meta.url);
 const commandMsMax = 120_000;
 /** Time for new workers to divide a log among them, which is not measured. */
 const rebalanceMs = 8000;
@@ -39,11 +38,11 @@ const flags = readFlags('pnpm bench workers', {
 const say = stepPrinter(flags);
 exitOnInterrupt();
 say((await runTool(['redis-server', '--version'])).trim());
-const bullmqDirectory = await installFromNpm('bullmq', '6.9.0', ['ioredis@6.1.1']);
+const bullmqDirectory = await installBullmq();
 const redis = await launchRedis();
 const cluster = await ProcessCluster.launch({ nodes: 1, isInsecure: true, hasDefaultTiming: true });
-const bullmq = startDriver('bullmq.mjs', bullmqDirectory, redis);
-const commitlog = startDriver('commitlog.mjs', installedSdk, cluster);
+const bullmq = startDriver(new URL('bullmq.mjs', import.meta.url), bullmqDirectory, redis);
+const commitlog = startDriver(ownProgram, installedSdk, cluster);
 
 await commitlog.ask('fill', commandMsMax);
 say(`warm-up: ${JSON.stringify(await measureRound())}`);
@@ -85,14 +84,14 @@ async function measureSlice(driver: Driver, command: string): Promise<number> {
 /** In a new process, so that the memory for appending does not count. */
 async function measureMemory(): Promise<number> {
   await commitlog.ask(`fillBehind ${flags.behind}`, commandMsMax);
-  const worker = startDriver('commitlog.mjs', installedSdk, cluster);
+  const worker = startDriver(ownProgram, installedSdk, cluster);
   await worker.ask(`workBehind ${flags.behind}`, commandMsMax);
   return (await peakRssMbOf([worker]))[0]!;
 }
 
 /** Returns the jobs per second of a new group with this number of processes. */
 async function measureSharing(processes: number): Promise<number> {
-  const workers = Array.from({ length: processes }, () => startDriver('commitlog.mjs', installedSdk, cluster));
+  const workers = Array.from({ length: processes }, () => startDriver(ownProgram, installedSdk, cluster));
   const askAll = <T>(command: string) => Promise.all(workers.map((worker) => worker.ask<T>(command, commandMsMax)));
   await settle(cluster);
   await askAll(`join ${processes}`);
@@ -105,31 +104,4 @@ async function measureSharing(processes: number): Promise<number> {
   }
   await askAll('leave');
   return median(totals);
-}
-
-/** Without the loader of TypeScript, which would add to the worker's memory. */
-function startDriver(file: string, library: string, server: ProcessCluster): Driver {
-  const program = fileURLToPath(new URL(file, import.meta.url));
-  const { host, port } = server.node('n1');
-  return new Driver([process.execPath, program, library, host, `${port}`], server.stopped);
-}
-
-async function launchRedis(): Promise<ProcessCluster> {
-  const server = await ProcessCluster.create({ nodes: 1 });
-  const node = server.node('n1');
-  const settings = {
-    bind: node.host,
-    port: `${node.port}`,
-    dir: server.dataDir(node.name),
-    appendonly: 'yes',
-    appendfsync: 'always',
-    // Snapshots and rewrites would take CPU time from the worker.
-    save: '',
-    'auto-aof-rewrite-percentage': '0',
-  };
-  await mkdir(settings.dir, { recursive: true });
-  server.run(node, ['redis-server', ...Object.entries(settings).flatMap(([name, value]) => [`--${name}`, value])]);
-  const ping = ['redis-cli', '-h', settings.bind, '-p', settings.port, 'ping'];
-  await eventually(() => runTool(ping), { check: server.checkRunning, timeoutMs: 10_000 });
-  return server;
 }
