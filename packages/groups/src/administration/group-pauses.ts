@@ -42,6 +42,7 @@ export class GroupPauses {
         operator.signal.throwIfAborted();
         const group = requireGroup(find, name);
         if (!request.onlyWaits) this.#add(group, patterns);
+        group.releasePaused(nowMs);
         const isWaitedFor = (log: string): boolean => group.isPaused(log) && index.matches(log, patterns);
         return () => {
           const replayed = activeLogs(find(replayGroupOf(name)), nowMs).flatMap(

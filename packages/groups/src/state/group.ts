@@ -287,6 +287,23 @@ export class Group {
     this.#plan.isStale = true;
   }
 
+  /**
+   * Takes the paused logs from owners that have expired. No next owner replaces them in the store,
+   * so a later coordinator would give them these logs again.
+   */
+  releasePaused(nowMs: number): void {
+    const alive = new Map(this.members(nowMs).map(({ id, logs }) => [id, logs]));
+    for (const [log, stored] of this.cursors) {
+      const expired = sharesOf(stored).filter(({ owner }) => owner !== '' && !alive.get(owner)?.has(log));
+      if (expired.length === 0 || !this.isPaused(log)) continue;
+      const shares = sharesOf(stored).map((share) =>
+        expired.some(({ owner }) => owner === share.owner) ? orphaned(share) : share,
+      );
+      this.#cursors.change(log, withShares(stored, shares));
+      for (const { owner } of expired) this.#members.get(owner)?.logs.delete(log);
+    }
+  }
+
   isPaused(log: string): boolean {
     const { paused } = this.record;
     return paused !== undefined && this.#logs.matches(log, paused);
