@@ -238,6 +238,16 @@ describe('a rate', () => {
     expect(sinceFirst(starts.quiet!)).toEqual([0]);
   });
 
+  test('counts from the real start of a record that has waited to run alone', async () => {
+    const { world, start } = backlog(8, () => 'a');
+    const times: number[] = [];
+    start({ concurrency: { by: 'key', rate: '10/s' } }, () => void times.push(world.clock.monotonicMs()));
+    Object.assign(world.assigned[0]!, { losses: 3 });
+    await world.pass(5000);
+    expect(times).toHaveLength(8);
+    expect(Math.min(...times.slice(1).map((ms, at) => ms - times[at]!))).toBeGreaterThanOrEqual(100);
+  });
+
   test('does not read the log again for each record that it has dropped', async () => {
     const { world, done, work } = backlog(2000, (offset) => `${offset % 4}`);
     const reads = vi.spyOn(world, 'read');

@@ -280,13 +280,16 @@ export class LaneProcessor implements Processor, LaneHooks {
     // After a join of shares, a lane may be too far ahead of the main read.
     if (!this.#mayStart(lane)) return this.#awaitsSave && lane.offset >= this.#lanes.front && this.#takeInput();
     const { view, place } = lane.records.peek()!;
-    const { attempt } = this.#with;
+    // A search for a crash may delay the attempt, and the rate counts from its real start.
+    const attempt = (): ReturnType<RecordAttempt> => {
+      rate?.started(log, lane.hash);
+      return this.#with.attempt(view, place);
+    };
     this.#lanes.started(lane);
-    rate?.started(log, lane.hash);
     this.#running += 1;
     if (lane.isFailing) this.#runningFailing += 1;
     this.#wasLastStartFailing = lane.isFailing;
-    const outcome = this.#search?.run(lane, () => attempt(view, place)) ?? attempt(view, place);
+    const outcome = this.#search?.run(lane, attempt) ?? attempt();
     if (typeof outcome === 'string') this.#ended(lane, outcome);
     else {
       const ended = (late: AttemptOutcome): void => {
