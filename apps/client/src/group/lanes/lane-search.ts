@@ -93,10 +93,12 @@ export class LaneSearch {
   /** Makes an attempt with the first record of a lane, alone in the process if that is needed. */
   async run(lane: Lane, attempt: () => AttemptOutcome | Promise<AttemptOutcome>): Promise<AttemptOutcome> {
     const { offset } = lane;
-    if (!this.#suspects(offset)) return await attempt();
+    // A held record waits for a save before its handler, and another one must not run alone then.
+    const isHeld = this.#worker.retries.get(offset)?.isHeld === true;
+    if (!isHeld && !this.#suspects(offset)) return await attempt();
     if (!this.#started.has(offset)) this.#startedCount += 1;
     this.#started.set(offset, true);
-    const isAlone = this.#isAtFirstSuspects || this.#recovery.deathsAt(offset) > 0;
+    const isAlone = isHeld || this.#isAtFirstSuspects || this.#recovery.deathsAt(offset) > 0;
     const outcome = await (isAlone ? this.#exclusively(() => this.#runAlone(lane, attempt)) : attempt());
     if (outcome !== 'unfinished') {
       this.#started.delete(offset);
