@@ -12,7 +12,7 @@ import type { LogRecord } from '../src/public/record.js';
 import { giveUp, retryLater } from '../src/public/verdicts.js';
 import { ClientWorld, type ClientWorldComponents } from './client-world.js';
 import type { History } from './history.js';
-import { promisedOrderOf } from './lanes/promised-order.js';
+import { isOrdered, promisedOrderOf } from './lanes/promised-order.js';
 import type { RunningJob } from './lanes/running-jobs.js';
 import { behaviourOf, leastMsOf, type Outcome, outcomeOf } from './lanes/workload.js';
 import { type LogModel, letterTerm, placeOf } from './log-model.js';
@@ -91,12 +91,14 @@ export class Application {
 
   #settingsOf(concurrency: Plan['concurrency']): CheckedSettings<string> {
     const { limits, maxAttempts, retryMs, hasHandlerTimeout, hangOffset } = this.#world.plan;
+    const { hasDefaultAttempts, startIntervalMs } = this.#world.plan;
+    const hasRate = startIntervalMs > 0 && typeof concurrency === 'object' && concurrency.by === 'key';
     return checkedSettings(
       {
         group: groupName,
         logs: [`${inputPrefix}*`, growingInput],
-        concurrency,
-        maxAttempts,
+        concurrency: hasRate ? { ...concurrency, rate: `${1000 / startIntervalMs}/s` } : concurrency,
+        ...(!hasDefaultAttempts && { maxAttempts }),
         retry: { first: `${retryMs.first}ms`, max: `${retryMs.max}ms` },
         closeTimeout: `${limitMs}ms`,
         ...limits,
@@ -140,6 +142,7 @@ export class Application {
     this.#history.started(member, logId, offset);
     const endInLane = this.#startInLane({ member, key: key?.toString(), record: value, context });
     this.#history.blame.started(value, this.members, this.#running);
+    if (isOrdered(this.#order, key?.toString())) this.#history.blame.ordered.add(value);
     this.#running += 1;
     const ended = (): void => {
       this.#running -= 1;
@@ -193,7 +196,7 @@ export class Application {
   }
 
   #startJob(job: Omit<RunningJob, 'by'>): () => void {
-    return this.#history.jobs.start({ ...job, by: this.#order }, this.lanes?.running ?? 1);
+    return this.#history.jobs.start({ ...job, by: this.#order }, this.lanes);
   }
 
   /** The cause of the failure is gone, at the latest when the faults end. */
@@ -205,6 +208,7 @@ export class Application {
     if (this.process.isDead) return await never();
     const { random, plan, isHealed } = this.#world;
     this.#world.trace('replayed', { process: this.process.name, record });
+    this.#history.requireUnpaused(record);
     this.#history.blame.started(record, this.members, this.#running);
     this.#running += 1;
     const job = { member, key: key?.toString(), record: `the letter of ${record}`, context };

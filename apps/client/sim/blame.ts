@@ -6,6 +6,8 @@ import { lossesIn, sharesIn, sharesOnlyIn } from './shares.js';
 
 /** Checks what the group holds against a record: failures, deaths, and the dead letter. */
 export class Blame {
+  /** The records that later ones must wait for. */
+  readonly ordered: Set<string> = new Set();
   readonly #world: World<Plan>;
   readonly #sometimes: Sometimes;
   readonly #cursors: Map<string, StoredCursor> = new Map();
@@ -56,7 +58,7 @@ export class Blame {
     count(this.#failures, record);
   }
 
-  /** A handler has asked for a dead letter. */
+  /** A handler or an operator has asked for a dead letter. */
   gaveUp(record: string): void {
     this.#givenUp.add(record);
   }
@@ -68,11 +70,16 @@ export class Blame {
       this.#world.violated('only its own failures count against a record', `${record} has attempt ${attempt}`);
   }
 
-  /** A record has become a dead letter. */
-  buried(record: string): void {
+  /** A record has become a dead letter. @param isAgain whether it has failed in a replay */
+  buried(record: string, isAgain: boolean): void {
+    const { hasDefaultAttempts, maxAttempts } = this.#world.plan;
+    if (this.#givenUp.has(record) || (hasDefaultAttempts && isAgain)) return;
+    if (hasDefaultAttempts && this.ordered.has(record))
+      this.#world.violated('by default, an ordered record is never skipped', `${record} is a dead letter`);
     const [failures = 0, deaths = 0] = [this.#failures.get(record), this.#deaths.get(record)];
-    if (failures >= this.#world.plan.maxAttempts || this.#givenUp.has(record)) return;
-    if (deaths >= Math.max(2, this.#world.plan.maxAttempts)) this.#sometimes.reached('deaths made a dead letter');
+    if (failures >= maxAttempts) return;
+    if (deaths >= (hasDefaultAttempts ? 10 : Math.max(2, maxAttempts)))
+      this.#sometimes.reached('deaths made a dead letter');
     else {
       const what = `${record} is one after ${failures} failures and ${deaths} deaths`;
       this.#world.violated('a clean close or a single kill never makes a dead letter', what);

@@ -71,7 +71,11 @@ export class ClientWorld implements GroupWorld {
       const { memberId, held } = request.members[at]!;
       if (missingPartition !== undefined && !this.#with.logs.deleted.has(missingPartition))
         world.violated('only a deleted partition is missing', missingPartition);
-      if (error === undefined) history.leased(memberId, sentMs, leaseMs, [...held, ...logs]);
+      // A member that has expired does not get a later epoch back that it never heard of.
+      const present = held.filter(({ logId, epoch }) =>
+        history.sharesOf(logId).every((share) => share.owner !== memberId || share.epoch <= epoch),
+      );
+      if (error === undefined) history.leased(memberId, sentMs, leaseMs, [...present, ...logs]);
       for (const assigned of logs) history.lanesOf(assigned.logId)?.assigned(memberId, assigned);
     }
     return response;

@@ -1,6 +1,7 @@
 import { ApiError, type groupsV1, type Principal } from '@commitlog/api';
-import { DeadLetters, GroupCoordinator } from '@commitlog/groups';
+import { DeadLetters, GroupCoordinator, JobAdministration } from '@commitlog/groups';
 import { KvError } from '@commitlog/kv';
+import { untilAborted, withTimeout } from '@commitlog/runtime';
 import type { Sometimes } from '@commitlog/simulation';
 import { describe, type World } from '@commitlog/simulation/cluster';
 import { CommitlogError } from '../src/errors.js';
@@ -27,10 +28,14 @@ interface Server {
   readonly view: StoreView;
   readonly coordinator: GroupCoordinator;
   readonly letters: DeadLetters;
+  readonly jobs: JobAdministration;
+  readonly pauses: GroupCoordinator['pauses'];
 }
 
 /** Maximum time for which requests still go to a server that has been replaced, in ms. */
 const formerMsMax = 8000;
+/** Time limit of an operator's call, in ms. */
+const operatorMs = 3000;
 
 const principal: Principal = { kind: 'client', subject: 'app' };
 const caller: Parameters<DeadLetters['find']>[1] = {
@@ -121,13 +126,25 @@ export class Coordinators {
     return (await answer.catch(() => undefined)) !== undefined;
   }
 
+  /** A further call of an operator. @returns `undefined` if it has failed or timed out */
+  operate<T>(
+    call: (server: Pick<Server, 'jobs' | 'pauses'>, from: typeof caller) => Promise<T>,
+  ): Promise<T | undefined> {
+    const server = this.#servers[this.#leader]!;
+    const answer = withTimeout({ timeoutMs: operatorMs }, this.#with.world.clock, (signal) =>
+      untilAborted(this.#answered(server, call(server, { ...caller, signal })), signal),
+    );
+    return answer.catch(() => undefined);
+  }
+
   /** The answer as the caller gets it. */
   async #answered<T>({ process }: Server, answer: Promise<T>): Promise<T> {
     try {
       return await process.hear(answer);
     } catch (error) {
       if (error instanceof ApiError) throw toCommitlogError(error, { retryable: isPassing(error) });
-      if (!(error instanceof KvError)) this.#with.world.violated('typed errors', describe(error));
+      const hasTimedOut = (error as Error).name === 'AbortError';
+      if (!(error instanceof KvError || hasTimedOut)) this.#with.world.violated('typed errors', describe(error));
       throw new CommitlogError('UNAVAILABLE', (error as Error).message, { retryable: true, cause: error });
     }
   }
@@ -136,6 +153,7 @@ export class Coordinators {
     const { world, store, logs } = this.#with;
     const process = new SimulatedProcess(name, world);
     const view = new StoreView({ world, store, process });
+    const features = { has: () => world.nowMs >= world.plan.upgradedMs };
     const coordinator = new GroupCoordinator(name, {
       store: view,
       positions: {
@@ -143,7 +161,7 @@ export class Coordinators {
         appendTimeAt: async () => 0,
       },
       security: 'insecure',
-      features: { has: () => world.nowMs >= world.plan.upgradedMs },
+      features,
       clock: process.clock,
       logger: {
         debug() {},
@@ -152,11 +170,19 @@ export class Coordinators {
         error() {},
       },
     });
+    const { components } = new LetterBroker(process, this.#with);
     const letters = new DeadLetters({
-      ...new LetterBroker(process, this.#with).components,
+      ...components,
       ...{ coordinator, store: view, principal, clock: process.clock, random: world.random },
     });
-    return { name, process, view, coordinator, letters };
+    const jobs = new JobAdministration({
+      ...coordinator.parts,
+      ...components,
+      principal,
+      features,
+      clock: process.clock,
+    });
+    return { name, process, view, coordinator, letters, jobs, pauses: coordinator.pauses };
   }
 }
 

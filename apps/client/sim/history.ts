@@ -8,9 +8,9 @@ import { LaneHistory } from './lanes/lane-history.js';
 import { promisedOrderOf } from './lanes/promised-order.js';
 import { RunningJobs } from './lanes/running-jobs.js';
 import { LetterHistory } from './letter-history.js';
-import type { LogModel } from './log-model.js';
+import { type LogModel, placeOf } from './log-model.js';
 import type { Plan } from './plan.js';
-import { sharesIn, sharesOnlyIn } from './shares.js';
+import { type Share, sharesIn, sharesOnlyIn } from './shares.js';
 
 export interface HistoryComponents {
   readonly world: World<Plan>;
@@ -36,6 +36,8 @@ interface LogHistory {
   started: { readonly owner: string; readonly offset: number } | undefined;
 }
 
+const pauseInvariant = 'no handler runs after a pause has returned';
+
 /** What members and coordinators have done. Checks the rules of a group with each event. */
 export class History {
   /** Number of handler calls that succeeded. */
@@ -60,6 +62,7 @@ export class History {
   readonly #askedMs: Map<string, number> = new Map();
   readonly #lanes: Map<string, LaneHistory> = new Map();
   readonly #formats: Map<string, string | undefined> = new Map();
+  #pausedIds: readonly string[] = [];
 
   constructor(components: HistoryComponents) {
     this.#with = components;
@@ -104,7 +107,8 @@ export class History {
   reported(member: string, logs: readonly groupsV1.HeldLog[]): void {
     for (const { logId, epoch, cursor } of logs) {
       const log = this.#logOf(logId);
-      if (cursor !== undefined) log.reported.add(`${member}/${epoch}/${cursor}`);
+      // The cursor of an expired owner also counts after a pause has removed it from the store.
+      if (cursor !== undefined) for (const owner of [member, '']) log.reported.add(`${owner}/${epoch}/${cursor}`);
       const { stored } = log;
       if (stored !== undefined && stored.epoch > epoch && cursor !== undefined)
         this.#with.sometimes.reached('a replaced member reported a cursor');
@@ -177,12 +181,31 @@ export class History {
     for (let offset = 0; offset < first; offset += 1) settled.add(offset);
   }
 
+  /** A pause of these logs has returned. An empty list means that the operator resumes them. */
+  paused(logIds: readonly string[]): void {
+    const { world } = this.#with;
+    world.trace('paused', { logs: logIds.join() });
+    this.#pausedIds = logIds;
+    for (const logId of logIds) {
+      const { running, leasesMs } = this.#logOf(logId);
+      // Once its lease has ended, a member may be dead.
+      const [busy] = [...running].find(([member, count]) => count > 0 && world.nowMs < leasesMs.get(member)!) ?? [];
+      if (busy !== undefined) this.#violated(pauseInvariant, `${busy} still has one in ${logId}`);
+    }
+  }
+
+  /** A handler starts with a record, or with its dead letter. */
+  requireUnpaused(record: string): void {
+    if (this.#pausedIds.includes(placeOf(record).logId)) this.#violated(pauseInvariant, `${record} starts`);
+  }
+
   /** A handler starts with a record. */
   started(member: string, logId: string, offset: number): void {
     const log = this.#logOf(logId);
     const { world } = this.#with;
     const { nowMs, plan } = world;
     world.trace('started', { member, logId, offset });
+    this.requireUnpaused(`${logId}#${offset}`);
     this.letters.started(`${logId}#${offset}`);
     if (promisedOrderOf(plan.concurrency) !== 'record')
       this.keys.started(`${logId}#${offset}`, this.#askedMs.get(member) ?? 0);
@@ -219,11 +242,11 @@ export class History {
   }
 
   /** A record that failed too often was put into the dead-letter log. */
-  buried(logId: string, offset: number): void {
+  buried(logId: string, offset: number, isAgain: boolean): void {
     this.#with.sometimes.reached('a record became a dead letter');
     const log = this.#logOf(logId);
     log.settled.add(offset);
-    this.blame.buried(`${logId}#${offset}`);
+    this.blame.buried(`${logId}#${offset}`, isAgain);
   }
 
   /** Retention has removed the records before an offset. */
@@ -241,7 +264,11 @@ export class History {
 
   /** The members that have a log. An empty name stands for keys without an owner. */
   ownersOf(logId: string): readonly string[] {
-    return sharesIn(this.#logOf(logId).stored).map(({ owner }) => owner);
+    return this.sharesOf(logId).map(({ owner }) => owner);
+  }
+
+  sharesOf(logId: string): readonly Share[] {
+    return sharesIn(this.#logOf(logId).stored);
   }
 
   /** Whether the group has processed everything up to this offset, and has saved that. */

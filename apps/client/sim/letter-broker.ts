@@ -1,6 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import type { DeadLettersComponents } from '@commitlog/groups';
-import { producerIdOf, records } from '@commitlog/record';
+import { earlierLetterHeader, producerIdOf, records } from '@commitlog/record';
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import type { History } from './history.js';
@@ -92,7 +92,11 @@ export class LetterBroker {
     }
     for (const letter of letters) {
       const { logId, offset } = placeOf(letter.value);
-      history.buried(logId, offset);
+      history.buried(
+        logId,
+        offset,
+        letter.headers.some(({ key }) => key === earlierLetterHeader),
+      );
       history.letters.written(letter, log.end - 1);
     }
     return log.end - 1;

@@ -36,6 +36,12 @@ export interface Plan extends StoreViewPlan {
   /** Every record with a multiple of this offset fails each time; 0: none does. */
   readonly poisonEvery: number;
   readonly maxAttempts: number;
+  /** The program sets no `maxAttempts`, so that number counts only for unordered records. */
+  readonly hasDefaultAttempts: boolean;
+  /** Whether an operator pauses the group. */
+  readonly hasPauses: boolean;
+  /** Least time between two starts of a key, in ms; 0 without a rate. */
+  readonly startIntervalMs: number;
   /** Probability that a process is killed while it writes a dead letter, or just afterwards. */
   readonly letterKillRate: number;
   /** The offset of a record in one log that ends its process each time. */
@@ -92,6 +98,9 @@ export function drawPlan(seed: string): Plan {
     answerMsMax: random.pick([0, 10, 300]),
     lagMsMax: random.pick([0, 20, 1000]),
     maxAttempts: handlers.pick([1, 2, 3]),
+    hasDefaultAttempts: false,
+    hasPauses: randomOf(seed).fork('pauses').chance(0.4),
+    startIntervalMs: 0,
     crashOffset: handlers.pick([undefined, undefined, 5, 35, 35]),
     hangOffset: handlers.pick([undefined, 30]),
     // Without a limit only a reset helps, after which results would be written again.
@@ -108,6 +117,13 @@ export function drawPlan(seed: string): Plan {
       ]),
     faultRate: random.pick([0.3, 1, 2]),
   };
+}
+
+/** In some runs, ordered records have unlimited attempts, as they do by default. */
+export function withAttempts(seed: string, plan: Plan): Plan {
+  // The processes must agree on the records that are ordered.
+  if (plan.hasSeeks || plan.otherFormatRate > 0 || !randomOf(seed).fork('attempts').chance(0.35)) return plan;
+  return { ...plan, hasDefaultAttempts: true, maxAttempts: 20 };
 }
 
 /** The plan of a seed's second run: few logs with many keys, which are processed in lanes. */
@@ -143,5 +159,6 @@ export function drawLanePlan(seed: string): Plan {
     poisonEvery: 0,
     ...((hasSeeks || random.chance(0.5)) && { crashOffset: undefined, hangOffset: undefined }),
     upgradedMs: random.pick([0, 0, 18_000]),
+    startIntervalMs: random.pick([0, 0, 100]),
   };
 }

@@ -13,8 +13,9 @@ import { checkStuckKey } from './lanes/stuck-key.js';
 import { drawKey } from './lanes/workload.js';
 import { type LogModel, placeOf } from './log-model.js';
 import { Logs } from './logs.js';
+import { Operator } from './operator.js';
 import { checkOutput, outputName } from './output.js';
-import { drawLanePlan, drawPlan, type Plan, randomOf } from './plan.js';
+import { drawLanePlan, drawPlan, type Plan, randomOf, withAttempts } from './plan.js';
 import { states } from './states.js';
 import { StoreModel } from './store-model.js';
 
@@ -46,9 +47,9 @@ const restartMsMax = 6000;
 /** Two runs of a group, the second one with hard keys. `seed` determines all that happens. */
 export async function runSeed(seed: string, components: RunComponents): Promise<RunResult> {
   const sometimes = new Sometimes(states);
-  const first = await runPlan(seed, drawPlan(seed), sometimes, components);
+  const first = await runPlan(seed, withAttempts(seed, drawPlan(seed)), sometimes, components);
   if (first.violation !== null) return first;
-  const second = await runPlan(seed, drawLanePlan(seed), sometimes, components);
+  const second = await runPlan(seed, withAttempts(seed, drawLanePlan(seed)), sometimes, components);
   return {
     ...second,
     vacuous: first.vacuous ?? second.vacuous,
@@ -81,6 +82,7 @@ class GroupRun {
   readonly #world: World<Plan>;
   readonly #logs: Logs;
   readonly #coordinators: Coordinators;
+  readonly #operator: Operator;
   readonly #applications: Application[] = [];
   #input: GrowingLog | undefined;
   #output: GrowingLog | undefined;
@@ -93,6 +95,13 @@ class GroupRun {
     this.history = new History({ world, sometimes });
     this.#logs = new Logs({ world, store, history: this.history });
     this.#coordinators = new Coordinators({ world, store, sometimes, history: this.history, logs: this.#logs });
+    this.#operator = new Operator({
+      world,
+      sometimes,
+      history: this.history,
+      coordinators: this.#coordinators,
+      inputs: () => this.#inputs,
+    });
     const cursors = new CursorView(groupName);
     store.onChange = ({ events }) => {
       this.#coordinators.changed();
@@ -250,6 +259,7 @@ class GroupRun {
       const log = random.pick(this.#inputs);
       application.seek(log, Math.max(0, log.end - random.below(40)));
     }
+    if (plan.hasPauses && random.chance(0.03)) void this.#operator.pause();
     if (random.chance(0.1)) this.#replay();
     if (plan.use === 'run' && plan.hangOffset === undefined) this.#repeatLetter();
   }
@@ -280,8 +290,9 @@ class GroupRun {
     this.#replace(application);
   }
 
-  /** Replaces the processes that have died. */
+  /** Replaces the processes that have died, and decides on jobs with unlimited attempts. */
   #supervise(): void {
+    if (this.#world.plan.hasDefaultAttempts) this.#operator.decide();
     for (const dead of this.#applications.filter(({ process }) => process.isDead)) this.#replace(dead);
   }
 

@@ -55,4 +55,7 @@ export const states: readonly string[] = [
   'the owner of a share was lost',
   'a kept job was handled',
   'a kept job failed',
+  'a pause returned',
+  'an operator skipped a job',
+  'an operator retried a held job',
 ];

@@ -8,7 +8,7 @@ export type { GroupAdministration } from './administration/administration.js';
 export type { CopiedGroups } from './administration/copied-groups.js';
 export { cursorsIn, type GroupCursor } from './administration/group-cursors.js';
 export type { GroupLag } from './administration/group-lag.js';
-export type { JobAdministration } from './administration/job-administration.js';
+export { JobAdministration } from './administration/job-administration.js';
 export { withoutErrorTexts } from './administration/log-statuses.js';
 export type { TransactionAdministration } from './administration/transaction-administration.js';
 export { GroupCoordinator, type GroupCoordinatorComponents } from './coordinator.js';

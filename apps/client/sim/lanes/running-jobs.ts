@@ -1,5 +1,6 @@
 import type { LaneKind } from '@commitlog/api/client';
 import type { World } from '@commitlog/simulation/cluster';
+import type { LaneSettings } from '../../src/group/lanes/lanes.js';
 import type { HandlerContext } from '../../src/public/handler.js';
 import type { Plan } from '../plan.js';
 import { isOrdered } from './promised-order.js';
@@ -22,13 +23,16 @@ export class RunningJobs {
   readonly started: Set<string> = new Set();
   readonly #world: World<Plan>;
   readonly #jobs: Set<RunningJob> = new Set();
+  /** When each member may start each key again. */
+  readonly #nextStartsMs: Map<string, number> = new Map();
 
   constructor(world: World<Plan>) {
     this.#world = world;
   }
 
   /** @returns a function to call at its end */
-  start(job: RunningJob, runningMax: number): () => void {
+  start(job: RunningJob, lanes: LaneSettings | undefined): () => void {
+    const { running: runningMax = 1, startIntervalMs = 0 } = lanes ?? {};
     const { member, by, key, record, context } = job;
     const world = this.#world;
     if (!this.hasFreeSlot(member, context.logId, runningMax))
@@ -42,6 +46,10 @@ export class RunningJobs {
       )
         world.violated('no key runs twice at once', `${record} starts during ${other.record} in ${other.member}`);
     }
+    const lane = `${member} ${context.log} ${key}`;
+    if (world.nowMs < (this.#nextStartsMs.get(lane) ?? 0))
+      world.violated('a key keeps its rate', `${record} starts too early in ${member}`);
+    this.#nextStartsMs.set(lane, world.nowMs + startIntervalMs);
     this.started.add(record);
     this.#jobs.add(job);
     return () => void this.#jobs.delete(job);

@@ -1,5 +1,6 @@
 import type { Mutant } from '@commitlog/simulation/mutants';
 import { growthMutants } from './growth-mutants.js';
+import { jobMutants } from './job-mutants.js';
 import { laneMutants } from './lane-mutants.js';
 import { shareMutants } from './share-mutants.js';
 
@@ -391,6 +392,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   ...growthMutants,
+  ...jobMutants,
   ...laneMutants,
   ...shareMutants,
 ];
