@@ -30,7 +30,7 @@ import { Session, type SessionComponents } from './session.js';
 export interface BrokerComponents
   extends LogRouterComponents,
     RatesComponents,
-    Pick<SchedulersComponents, 'confirmedMs' | 'isNeededByBackup'>,
+    Pick<SchedulersComponents, 'confirmedMs' | 'isNeededByBackup' | 'onScheduleTrim'>,
     Pick<LogReaderComponents, 'catalogReplica' | 'security'> {
   /** What all nodes of the cluster can do. */
   readonly features: Features;

@@ -37,7 +37,13 @@ export { toStoreError, withCatalog } from './calls/catalog-errors.js';
 export type { FeedPage } from './calls/feed-types.js';
 export { traitsOf } from './calls/log-traits.js';
 export type { Action, GroupNeed, Permissions } from './calls/permissions.js';
-export { anyAction, groupActions, groupPermissionsText, partitionPermissionsText } from './calls/permissions.js';
+export {
+  anyAction,
+  groupActions,
+  groupPermissionsText,
+  namesIn,
+  partitionPermissionsText,
+} from './calls/permissions.js';
 export type {
   LogBounds,
   LogLocation,

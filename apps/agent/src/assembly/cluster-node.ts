@@ -514,6 +514,7 @@ export class ClusterNode implements ClientServices {
       createsLogs: this.#configuration['auto-create'],
       confirmedMs: () => clocks.reachedMs,
       isNeededByBackup: (schedule) => this.#cuts.needs(schedule),
+      onScheduleTrim: (schedule) => this.#cuts.noteRun(schedule),
     });
   }
 

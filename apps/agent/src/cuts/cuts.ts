@@ -1,7 +1,7 @@
-import { ApiError, defaultLog, type logsV1, requireLogName } from '@commitlog/api';
+import { ApiError, defaultLog, type logsV1, requireLogName, scheduleTargetOf } from '@commitlog/api';
 import { type Features, type inspectionV1, upgradeAdvice } from '@commitlog/api/peer';
 import { subjectOf } from '@commitlog/auth/server';
-import { type Broker, type Caller, type Permissions, withCatalog } from '@commitlog/broker';
+import { type Broker, type Caller, namesIn, type Permissions, withCatalog } from '@commitlog/broker';
 import {
   type Catalog,
   type CatalogLog,
@@ -173,7 +173,7 @@ export class Cuts {
     const logs: string[] = [];
     let [hasAll, bytes] = [name === '', 0];
     const add = (log: string): void => {
-      const isWanted = name === '' || log === name || log.startsWith(`${name}/`);
+      const isWanted = name === '' || log === name || scheduleTargetOf(log) === name || log.startsWith(`${name}/`);
       if (!isWanted || !permissions.may('consume', log)) hasAll = false;
       else if (bytes < nameBytesMax) {
         logs.push(log);
@@ -191,16 +191,19 @@ export class Cuts {
     const groups = await groupsIn(copy, copied);
     const all: readonly CatalogLog[] = [(await catalog.find(defaultLog))!.log, ...copied.logs];
     const isWanted = (...names: (string | undefined)[]): boolean => name === '' || names.includes(name);
+    const wholes = new Map<string | undefined, PartitionedLog>(copied.partitioned.map((log) => [log.id, log]));
     const logs: Cut['logs'][number][] = [];
     let [isWhole, hasHiddenLogs] = [true, false];
     const add = (log: CatalogLog): void => {
-      if (!isWanted(log.name, partitionedNameOf(log))) return;
-      if (!permissions.may('any', log)) {
+      if (!isWanted(log.name, partitionedNameOf(log), scheduleTargetOf(log.name))) return;
+      // A schedule has the records of all partitions, so it needs the permissions of them all.
+      const guard = wholes.get(log.scheduleOf) ?? { name: scheduleTargetOf(log.name) ?? log.name };
+      if (!namesIn(guard).every((each) => permissions.may('any', each))) {
         // With a name, this would tell whether that log exists.
         hasHiddenLogs = name === '';
         return;
       }
-      const mayRead = permissions.may('consume', log) && groups.mayConsume(caller.principal, log);
+      const mayRead = permissions.may('consume', guard) && groups.mayConsume(caller.principal, log);
       // A restore could not finish a change that has reached only some partitions.
       const isSettled = log.partition === undefined || !copied.unfinished.has(log.partition.of);
       const end = mayRead && isSettled ? ends.of(log, groups) : undefined;

@@ -32,14 +32,14 @@ const dayMs = 24 * 3_600_000;
 export class NodeCuts {
   readonly #with: NodeCutsComponents;
   readonly #cuts: Map<string, Cut> = new Map();
-  /** Since when each compacted log was needed without a break, by its id. */
+  /** Since when each compacted log or schedule was needed without a break, by its id. */
   readonly #neededSinceMs: Map<string, number> = new Map();
 
   constructor(components: NodeCutsComponents) {
     this.#with = components;
   }
 
-  /** Whether a compaction could replace a value that a backup has yet to copy. */
+  /** Whether a compaction or a schedule's trim could remove what a backup has yet to copy. */
   needs({ id, name }: Pick<CatalogLog, 'id' | 'name'>): boolean {
     this.#forgetOld();
     if (this.#cuts.values().some(({ concerns, uncopied }) => concerns(name) && (uncopied?.has(id) ?? true))) {
@@ -49,7 +49,7 @@ export class NodeCuts {
     return false;
   }
 
-  /** After a run of compaction, backups may postpone the next one. */
+  /** After a run of compaction or a schedule's trim, backups may postpone the next one. */
   noteRun({ id }: Pick<CatalogLog, 'id'>): void {
     this.#neededSinceMs.delete(id);
   }

@@ -28,4 +28,12 @@ it('shows and pauses only the logs of its caller, and tells nothing about a name
   hold.mockClear();
   expect(await cutOf('foreign')).toEqual(await cutOf('missing'));
   expect(hold).not.toHaveBeenCalled();
+
+  // A policy allows the name of a schedule to the readers of the first partition.
+  const { partitioned } = await node.logs.catalog.partitioned.open('parted', { count: 2, settings: {} });
+  await node.logs.catalog.openSchedule(partitioned!.id);
+  Object.assign(allowed, { 'parted/0': 'consume', 'parted..schedule': 'consume' });
+  expect((await cutOf('parted')).logs).toEqual({ 'parted/0': true });
+  allowed['parted/1'] = 'consume';
+  expect((await cutOf('parted')).logs).toEqual({ 'parted/0': true, 'parted/1': true, 'parted..schedule': true });
 });

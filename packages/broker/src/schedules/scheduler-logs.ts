@@ -27,6 +27,7 @@ export interface SchedulerLogsComponents {
   /** All schedulers of a node share it, so that their batches share streams and rounds. */
   readonly appends: Pick<SchedulerSession, 'append'>;
   readonly isNeededByBackup: (log: CatalogLog) => boolean;
+  readonly onScheduleTrim?: ((log: CatalogLog) => void) | undefined;
   readonly clock: Clock;
   readonly signal: AbortSignal;
 }
@@ -56,7 +57,7 @@ export class SchedulerLogs {
   }
 
   scheduleLog(replica: ServedLog): ScheduleLog {
-    const { isNeededByBackup, signal } = this.#with;
+    const { isNeededByBackup, onScheduleTrim, signal } = this.#with;
     const log = this.#log;
     return {
       ...this.#writable(log),
@@ -68,7 +69,7 @@ export class SchedulerLogs {
       },
       confirmEnd: () => untilAborted(replica.confirm(), signal).then(() => replica.endOffset),
       read: (offset, options) => replica.read({ from: { offset }, ...options, signal }),
-      trim: (offset) => untilAborted(replica.trim(offset), signal),
+      trim: (offset) => untilAborted(replica.trim(offset), signal).then(() => onScheduleTrim?.(log)),
     };
   }
 

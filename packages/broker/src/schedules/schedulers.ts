@@ -15,6 +15,7 @@ export interface SchedulersComponents {
   readonly confirmedMs: () => number | undefined;
   /** Whether a backup has taken a cut, and has yet to copy this log. */
   readonly isNeededByBackup: (log: CatalogLog) => boolean;
+  readonly onScheduleTrim?: ((log: CatalogLog) => void) | undefined;
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -181,10 +182,10 @@ export class Schedulers {
   }
 
   async #run(run: Run, replica: ServedLog): Promise<void> {
-    const { logs, openSession, confirmedMs, isNeededByBackup, clock, random } = this.#with;
+    const { logs, openSession, confirmedMs, clock, random } = this.#with;
     const { signal } = run.stop;
     this.#appends ??= openSession(schedulerCaller(this.#stopped.signal));
-    const components = { catalog: logs.catalog, openSession, appends: this.#appends, isNeededByBackup, clock, signal };
+    const components = { ...this.#with, catalog: logs.catalog, appends: this.#appends, signal };
     const connected = new SchedulerLogs(run.log, replica.member.status.term, components);
     const scheduler = await Scheduler.load(
       { producerName: run.log.id },
