@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { ApiError, requireLogName } from '@commitlog/api';
+import { ApiError, requireLogName, scheduleTargetOf } from '@commitlog/api';
 import type { Catalog, CatalogLog, WantedRestore } from '@commitlog/catalog';
 import { ReplicatedLog } from '@commitlog/replicated-log';
 import { TaskLimit } from '@commitlog/runtime';
@@ -11,6 +11,7 @@ import type { LogName, Permissions } from './calls/permissions.js';
 import { withApiErrors } from './routing/errors.js';
 import type { LogRouter } from './routing/log-router.js';
 import type { Logs } from './routing/routes.js';
+import { findTarget } from './routing/schedule-targets.js';
 
 export interface LogRestoresComponents {
   readonly logs: Pick<Logs, 'catalog'>;
@@ -58,10 +59,7 @@ export class LogRestores {
       await this.#catalog.revision();
       return await this.#catalog.findById(logId);
     });
-    // The permissions for a log include its dead letters, as for a deletion.
-    const sourceId = entry?.log.name === name ? entry.log.deadLettersOf : undefined;
-    const source = sourceId === undefined ? undefined : await withCatalog(() => this.#catalog.findById(sourceId));
-    this.#require({ name: source?.log.name ?? name });
+    this.#require(entry?.log.name === name ? await withCatalog(() => this.#ownerOf(entry.log)) : { name });
     if (entry?.log.name !== name || (entry.log.deletedMs !== undefined && entry.log.restore === undefined)) {
       const message = `the restored log "${name}" was deleted or purged: begin the restore again`;
       throw new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
@@ -100,6 +98,15 @@ export class LogRestores {
     if (nextOffset === undefined) return;
     const message = `"${name}" lacks the offsets ${nextOffset} to ${restore!.endOffset - 1}: continue its restore`;
     throw new ApiError('FAILED_PRECONDITION', message, { metadata: { log: name } });
+  }
+
+  /** The permissions for a log include its dead letters and its schedule, as for a deletion. */
+  async #ownerOf({ name, deadLettersOf, scheduleOf }: CatalogLog): Promise<LogName> {
+    if (deadLettersOf !== undefined) return (await this.#catalog.findById(deadLettersOf))?.log ?? { name };
+    if (scheduleOf === undefined) return { name };
+    const target = scheduleTargetOf(name)!;
+    const all = await deletedPartitioned(target, scheduleOf, this.#catalog);
+    return all ?? (await findTarget(target, this.#catalog)) ?? { name: target };
   }
 
   #require(log: LogName): void {

@@ -182,9 +182,19 @@ export function logsService(components: LogsServiceComponents): Handlers<typeof 
     },
 
     async beginRestore(request, context) {
-      const { id, logs, deadLetters = [] } = await broker.session(context).restores.begin(wantedRestoreOf(request));
-      const letterLogs = deadLetters.map((log) => ({ log: log.name, logId: log.id }));
-      return { id, logIds: logs.map((log) => log.id), deadLetters: letterLogs };
+      const {
+        id,
+        logs,
+        deadLetters = [],
+        schedule,
+      } = await broker.session(context).restores.begin(wantedRestoreOf(request));
+      const hidden = (log: CatalogLog): logsV1.HiddenLog => ({ log: log.name, logId: log.id });
+      return {
+        id,
+        logIds: logs.map((log) => log.id),
+        deadLetters: deadLetters.map(hidden),
+        schedule: schedule && hidden(schedule),
+      };
     },
 
     async restoreRecords({ log, logId, fromOffset, batches }, context) {

@@ -46,11 +46,13 @@ export function wantedRestoreOf({
   pointTimeMs,
   partitioned,
   logs,
+  schedule,
   isDryRun,
   force: isForced,
 }: logsV1.BeginRestoreRequest): WantedRestore {
   return {
     ...{ name, source, isDryRun, isForced, logs: logs.map(withDeadLetters) },
+    ...(schedule !== undefined && { schedule: logInBackupOf(schedule) }),
     ...(pointTimeMs !== undefined && { pointMs: requireInteger('point_time_ms', pointTimeMs) }),
     ...(partitioned !== undefined && { partitioned: partitionedOf(partitioned) }),
   };

@@ -36,15 +36,12 @@ export class ScheduleLogs {
   /** See `Catalog.openSchedule`. */
   async open(targetId: string): Promise<CatalogLog> {
     const { store, creation, features } = this.#with;
-    if (features?.has('schedules') === false) {
-      throw new CatalogError('needs-upgrade', `schedules need a cluster whose upgrade is final: ${upgradeAdvice}`);
-    }
+    requireSchedules(features);
     return await transact(store, async () => {
       const { target, touch } = await this.#target(targetId);
       const known = await readSchedule(store, target);
       if (known !== undefined) return { result: known.log };
-      const settings = { replicas: target.settings.replicas, retention: {} };
-      const wanted = { name: scheduleNameOf(target.name), settings, scheduleOf: targetId };
+      const wanted = { name: scheduleNameOf(target.name), settings: scheduleSettingsOf(target), scheduleOf: targetId };
       const { result, transaction } = await creation.plan([wanted], {});
       const created = { conditions: transaction.if ?? [], operations: transaction.do ?? [] };
       return { result: result[0]!.log, transaction: transactionOf(joined([touch, created])) };
@@ -97,7 +94,18 @@ export class ScheduleLogs {
   }
 }
 
-function requireSchedulable(log: CatalogLog): void {
+export function scheduleSettingsOf({ settings }: Pick<Target, 'settings'>): LogSettings {
+  return { replicas: settings.replicas, retention: {} };
+}
+
+/** @throws CatalogError `needs-upgrade` */
+export function requireSchedules(features: Features | undefined): void {
+  if (features?.has('schedules') !== false) return;
+  throw new CatalogError('needs-upgrade', `schedules need a cluster whose upgrade is final: ${upgradeAdvice}`);
+}
+
+/** @throws CatalogError `invalid` */
+export function requireSchedulable(log: Pick<CatalogLog, 'name' | 'partition' | 'deadLettersOf' | 'stream'>): void {
   const refusal = (why: string): CatalogError =>
     new CatalogError('invalid', `"${log.name}" cannot have a schedule, because ${why}`, { field: 'log' });
   const whole = partitionedNameOf(log);

@@ -1,4 +1,4 @@
-import { defaultLog } from '@commitlog/api';
+import { defaultLog, scheduleTargetOf } from '@commitlog/api';
 import type { DataDirectory, Identity } from '@commitlog/cluster';
 import { newId } from '@commitlog/cluster';
 import type { LogPosition } from '@commitlog/log';
@@ -9,6 +9,7 @@ import { type CarrierKind, canShare, carrierIdOf, carrierKindOf, fillOf, newCarr
 import { defaultSettings } from '../logs/log-settings.js';
 import { encodeLog, encodeReplica, keys, memberOf } from '../records/catalog-records.js';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from '../records/catalog-types.js';
+import { wholeOf } from '../records/partitioned-records.js';
 import { type MoveLimits, moveLimits } from '../replicas/move-rules.js';
 import { carrierSegmentBytesMax } from '../replicas/replica-settings.js';
 import { type CatalogContent, RestoredPartitions } from './restored-partitions.js';
@@ -88,7 +89,7 @@ export class RestoredReplicas {
   async finish(): Promise<{ readonly content: CatalogContent; readonly warnings: readonly string[] }> {
     for (const { writer } of this.#carriers.values()) await writer.finish();
     const { partitions } = this;
-    const entries = withDeadLetterLinks(this.#entries).map((entry) => partitions.placed(entry));
+    const entries = withScheduleLinks(withDeadLetterLinks(this.#entries).map((entry) => partitions.placed(entry)));
     return { content: [...entries.flatMap(contentOf), ...partitions.content], warnings: partitions.warnings(entries) };
   }
 
@@ -173,6 +174,19 @@ function withDeadLetterLinks(entries: readonly CatalogEntry[]): readonly Catalog
   return entries.map((entry) => {
     const deadLetterLogs = links.get(entry.log.id);
     return deadLetterLogs === undefined ? entry : { ...entry, log: { ...entry.log, deadLetterLogs } };
+  });
+}
+
+/** Links each schedule log to the log or partitioned log that its name refers to. */
+function withScheduleLinks(entries: readonly CatalogEntry[]): readonly CatalogEntry[] {
+  const targets = entries.flatMap(({ log }) => (log.isCarrier ? [] : wholeOf(log)));
+  const ids = new Map([[defaultLog, defaultLog], ...targets.map(({ name, id }) => [name, id] as const)]);
+  return entries.map((entry) => {
+    const target = scheduleTargetOf(entry.log.name);
+    if (target === undefined) return entry;
+    const scheduleOf = ids.get(target);
+    if (scheduleOf === undefined) throw new TypeError(`expected the log "${target}" together with its schedule`);
+    return { ...entry, log: { ...entry.log, scheduleOf } };
   });
 }
 

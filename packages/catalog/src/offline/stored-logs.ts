@@ -1,4 +1,4 @@
-import { partitionName } from '@commitlog/api';
+import { partitionName, scheduleNameOf } from '@commitlog/api';
 import type { KeyValue } from '@commitlog/kv';
 import { contentTypeOf } from '../logs/deletion.js';
 import { decodeLog, decodeReplica, isPlaced, prefixes } from '../records/catalog-records.js';
@@ -51,6 +51,8 @@ function remainingChanges({ log: whole, task }: PartitionedRecord, logs: readonl
   const indexes = Array.from({ length: whole.count - task.next }, (_, at) => task.next + at);
   const members = logs.filter(({ partition }) => partition?.of === whole.id && partition.index >= task.next);
   const deadLettersOf = ({ id }: CatalogLog): CatalogLog[] => logs.filter((log) => log.deadLettersOf === id);
+  // The first step of a task changes the schedule.
+  const schedules = task.next > 0 ? [] : logs.filter(({ scheduleOf }) => scheduleOf === whole.id);
   switch (task.kind) {
     case 'create':
       return indexes.map((index) => emptyPartition(whole, index));
@@ -60,7 +62,11 @@ function remainingChanges({ log: whole, task }: PartitionedRecord, logs: readonl
     }
     case 'change': {
       const changed = Object.fromEntries((task.changed ?? []).map((name) => [name, whole.settings[name]]));
-      return members.map((log) => ({ ...log, settings: { ...log.settings, ...changed } }));
+      const { replicas } = whole.settings;
+      return [
+        ...members.map((log) => ({ ...log, settings: { ...log.settings, ...changed } })),
+        ...schedules.map((log) => ({ ...log, settings: { ...log.settings, replicas } })),
+      ];
     }
     case 'grow': {
       // No client has seen it yet, so it can be dropped.
@@ -77,13 +83,14 @@ function remainingChanges({ log: whole, task }: PartitionedRecord, logs: readonl
     }
     case 'delete':
       // A restore keeps such a log only if a fork reads it.
-      return [...members, ...members.flatMap(deadLettersOf)].map((log) => {
+      return [...members, ...members.flatMap(deadLettersOf), ...schedules].map((log) => {
         return { ...log, stream: { ...log.stream, contentType: contentTypeOf(log), forksOnlyMs: whole.deletedMs! } };
       });
     case 'undelete':
       return members
         .filter(({ partition }) => partition?.isDeletedWithAll)
         .flatMap((log) => [log, ...deadLettersOf(log).filter(({ isDeletedWithSource }) => isDeletedWithSource)])
+        .concat(schedules.map((log) => ({ ...log, name: scheduleNameOf(whole.name) })))
         .map((log) => undeleted(log, task.formerName ?? whole.name, whole.name));
     case 'purge':
       return [];

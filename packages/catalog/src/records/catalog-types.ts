@@ -385,6 +385,8 @@ export interface WantedRestore extends UnfinishedRestore, Pick<NameOptions, 'isF
   readonly name: string;
   readonly partitioned?: Pick<PartitionedLog, keyof Partitioning | 'settings' | 'contentType' | 'keyPlacement'>;
   readonly logs: readonly LogInBackup[];
+  /** The range of its schedule log. */
+  readonly schedule?: Pick<LogInBackup, 'firstOffset' | 'endOffset'>;
   /** Only checks the settings and the name, and returns no logs. */
   readonly isDryRun?: boolean;
 }
@@ -404,12 +406,13 @@ export interface RestoreCatalog {
     readonly id: string;
     readonly logs: readonly CatalogLog[];
     readonly deadLetters?: readonly CatalogLog[];
+    readonly schedule?: CatalogLog;
   }>;
   /**
    * Gives a restored log its name. Succeeds if it has the name already.
    *
    * @param options `requireComplete` throws unless all these logs have their records. They include
-   *   the dead-letter logs. `beforeNaming` is called after it, if the name is free
+   *   the dead-letter logs and the schedule. `beforeNaming` is called after it, if the name is free
    */
   finish(
     log: Pick<CatalogLog, 'id' | 'name'>,

@@ -1,4 +1,5 @@
-import { defaultLog, partitionName } from '@commitlog/api';
+import { defaultLog, partitionName, scheduleNameOf } from '@commitlog/api';
+import type { Features } from '@commitlog/api/peer';
 import { newId, pagesOf } from '@commitlog/cluster';
 import { restoredAheadMsMax } from '@commitlog/replicated-log';
 import type { ActivationComponents } from '../logs/activation.js';
@@ -15,6 +16,7 @@ import {
 } from '../logs/log-settings.js';
 import { partitionNames } from '../logs/partitions.js';
 import { unreserved } from '../logs/reserved-names.js';
+import { requireSchedulable, requireSchedules, scheduleSettingsOf } from '../logs/schedule-logs.js';
 import { requireWanted } from '../partitioned/partitioned-creation.js';
 import { founding } from '../placement/founding.js';
 import type { Zones } from '../placement/placement.js';
@@ -26,6 +28,7 @@ import {
   prefixes,
   putLog,
   readDeadLetterLogs,
+  readDeletedSchedule,
   readEntry,
 } from '../records/catalog-records.js';
 import type {
@@ -52,6 +55,8 @@ interface RestoresComponents extends ActivationComponents, SettingsComponents {
   readonly count: LogCount;
   readonly names: LogNames;
   readonly isFull?: () => boolean;
+  /** Default: all features. */
+  readonly features?: Features;
 }
 
 type Begun = Awaited<ReturnType<RestoreCatalog['begin']>>;
@@ -64,8 +69,8 @@ const sourcePattern = /^[\w-]{1,64}$/;
 
 /**
  * A log that is being restored is a deleted log with the field `restore`: it has replicas, but no
- * client finds it. An undeletion ends the restore, also that of its dead letters, which count as
- * deleted together with it. `RestoreCatalog` describes the methods.
+ * client finds it. An undeletion ends the restore, also that of its dead letters and its schedule,
+ * which count as deleted together with it. `RestoreCatalog` describes the methods.
  */
 export class Restores implements RestoreCatalog {
   readonly #with: RestoresComponents;
@@ -77,6 +82,7 @@ export class Restores implements RestoreCatalog {
   async begin(wanted: WantedRestore, options: Cancellation = {}): Promise<Begun> {
     const { store, requireBucket } = this.#with;
     requireValid(wanted, this.#with);
+    if (wanted.schedule !== undefined) requireSchedules(this.#with.features);
     if (withLetters(wanted.logs).some(({ settings }) => startsArchiving(settings))) await requireBucket?.();
     for (;;) {
       const begun = await transact(store, () => this.#nextStep(wanted), options);
@@ -96,14 +102,15 @@ export class Restores implements RestoreCatalog {
     const plain = (await readEntry(store, id, { isCurrent: false }))?.log;
     const log = all?.log ?? plain;
     const isDeleted = log?.deletedMs !== undefined && log.restore === undefined;
-    const isPart = (plain?.partition ?? plain?.deadLettersOf) !== undefined;
+    const isPart = (plain?.partition ?? plain?.deadLettersOf ?? plain?.scheduleOf) !== undefined;
     if (log?.name !== name || isDeleted || isPart) throw erased(name);
     if (log.restore !== undefined && all?.task === undefined) {
       const sources = partitions ?? [plain!];
       if (sources.length < (all?.log.restore?.logCount ?? 1)) throw erased(name);
       const hidden = [...sources];
       for (const source of sources) hidden.push(...(await this.#hiddenLetters(source)));
-      await requireComplete(hidden);
+      const schedule = await readDeletedSchedule(store, log);
+      await requireComplete(schedule === undefined ? hidden : [...hidden, schedule.log]);
       const owner = await this.#ownerOf(name);
       if (owner === undefined) await beforeNaming?.(hidden);
       else if (owner !== id) throw takenMeanwhile(log);
@@ -186,8 +193,27 @@ export class Restores implements RestoreCatalog {
       parts.push(link, ...missing.map((log) => this.#creation(log, zones)));
       if (parts.length >= 2 * stepPartitions) break;
     }
-    if (parts.length === 0) return { result: { ...begun, deadLetters } };
+    if (parts.length === 0) return await this.#scheduleStep(wanted, { ...begun, deadLetters });
     return { result: undefined, transaction: transactionOf(joined(parts)) };
+  }
+
+  /** As `#nextStep`, for the schedule, which comes last. */
+  async #scheduleStep(wanted: WantedRestore, begun: Begun): Promise<Plan<Begun | undefined>> {
+    const { store, count, zones } = this.#with;
+    const inBackup = scheduleIn(wanted);
+    if (inBackup === undefined) return { result: begun };
+    const known = await readDeletedSchedule(store, { id: begun.id, name: wanted.name });
+    if (known !== undefined) return { result: { ...begun, schedule: known.log } };
+    const all = await readPartitioned(store, begun.id, { isCurrent: false });
+    const plain = await readEntry(store, begun.id, { isCurrent: false });
+    const isHidden = all ? all.log.restore !== undefined && all.task === undefined : plain?.log.state === 'deleted';
+    // Another call has finished or purged the restore, which the next step finds.
+    if (!isHidden) return { result: undefined };
+    const log = { ...this.#newLog(inBackup, wanted), name: scheduleNameOf(wanted.name), scheduleOf: begun.id };
+    await count.requireRoom(log.name);
+    // So that a concurrent undeletion or purge sees the new log.
+    const touch = all ? recordChange(all, all) : rewriting(plain!, plain!.log);
+    return { result: undefined, transaction: transactionOf(joined([touch, this.#creation(log, await zones?.())])) };
   }
 
   async #hiddenLetters(source: CatalogLog): Promise<readonly CatalogLog[]> {
@@ -281,6 +307,13 @@ function withLetters(logs: readonly LogInBackup[]): readonly LogInBackup[] {
   return logs.flatMap((log) => [log, ...(log.deadLetters ?? [])]);
 }
 
+function scheduleIn({ schedule, partitioned, logs }: WantedRestore): LogInBackup | undefined {
+  if (schedule === undefined) return undefined;
+  const { firstOffset, endOffset } = schedule;
+  const settings = scheduleSettingsOf(partitioned ?? logs[0]!);
+  return { settings, firstOffset, endOffset, lastAppendTimeMs: 0, isClosed: false };
+}
+
 function markOf({ source, pointMs }: WantedRestore): UnfinishedRestore {
   return { source, ...(pointMs !== undefined && { pointMs }) };
 }
@@ -305,7 +338,10 @@ function requireValid(wanted: WantedRestore, components: Pick<RestoresComponents
   if (logs.some(({ deadLetters = [] }) => deadLetters.some(({ settings }) => settings.compaction !== undefined))) {
     throw invalid('dead_letters', 'logs that are not compacted');
   }
-  for (const log of withLetters(logs)) {
+  const schedule = scheduleIn(wanted);
+  if (schedule !== undefined && partitioned === undefined)
+    requireSchedulable({ name, ...(logs[0]!.stream && { stream: logs[0]!.stream }) });
+  for (const log of withLetters(logs).concat(schedule ?? [])) {
     requireSettings(log.settings);
     if (log.stream !== undefined) requireStream(log.stream, log.settings);
     if (log.firstOffset > log.endOffset) throw invalid('first_offset', 'at most end_offset');

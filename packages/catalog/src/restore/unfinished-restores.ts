@@ -12,8 +12,8 @@ export class UnfinishedRestores {
   /** Call this for each log, and when it has changed. */
   note(log: CatalogLog): void {
     const isUnfinished = log.restore !== undefined && log.state === 'deleted';
-    // Dead letters belong to the restore of their source.
-    if (isUnfinished && log.deadLettersOf === undefined) this.#logs.set(log.id, log);
+    // Dead letters and schedules belong to the restore of their log.
+    if (isUnfinished && (log.deadLettersOf ?? log.scheduleOf) === undefined) this.#logs.set(log.id, log);
     else this.#logs.delete(log.id);
   }
 

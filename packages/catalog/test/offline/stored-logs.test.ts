@@ -22,6 +22,16 @@ it.each([
   expect(partitioned.has('w')).toBe(kind !== 'delete');
 });
 
+it.each([
+  ['change', { settings: { ...settings, replicas: 5 } }, 'active', { settings: { replicas: 5 } }],
+  ['delete', { deletedMs: 2 }, 'active', { stream: { forksOnlyMs: 2 } }],
+  ['undelete', { deletedMs: 2, name: 'b' }, 'deleted', { name: 'b..schedule', state: 'active' }],
+] as const)('completes an interrupted %s for the schedule', (kind, change, state, expected) => {
+  const task = { kind, next: 0, changed: ['replicas'], formerName: 'a' } as const;
+  const schedule = { ...plain, name: 'a..schedule', scheduleOf: 'w', state };
+  expect(settled([schedule], [{ log: { ...whole, ...change }, task }]).logs.get('p')).toMatchObject(expected);
+});
+
 it('ends a restore whose last step was interrupted', () => {
   const restore = { source: 'one', logCount: 2, endOffset: 1, isClosed: false };
   const record = { log: { ...whole, deletedMs: 2, restore }, task: { kind: 'undelete', next: 1 } } as const;

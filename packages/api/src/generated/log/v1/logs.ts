@@ -785,7 +785,11 @@ export interface BeginRestoreRequest {
   /** Only checks the permissions, the settings and the name. The response is empty. */
   isDryRun: boolean;
   /** The dry run accepts a name that FinishRestore takes only with `force`. */
-  force?: boolean | undefined;
+  force?:
+    | boolean
+    | undefined;
+  /** The schedule log of the log or the partitioned log. Only its offsets count. */
+  schedule?: LogInBackup | undefined;
 }
 
 export interface LogInBackup {
@@ -815,6 +819,8 @@ export interface BeginRestoreResponse {
    * ignored.
    */
   deadLetters: HiddenLog[];
+  /** Fill it like the logs. Absent if the request's `schedule` was ignored. */
+  schedule?: HiddenLog | undefined;
 }
 
 export interface HiddenLog {
@@ -850,7 +856,7 @@ export interface FinishRestoreResponse {
 }
 
 export interface TakeCutRequest {
-  /** Only this log or partitioned log, and no groups. Empty: all. */
+  /** Only this log or partitioned log with its schedule, and no groups. Empty: all. */
   name: string;
 }
 
@@ -6859,6 +6865,7 @@ function createBaseBeginRestoreRequest(): BeginRestoreRequest {
     logs: [],
     isDryRun: false,
     force: undefined,
+    schedule: undefined,
   };
 }
 
@@ -6887,6 +6894,9 @@ export const BeginRestoreRequest: MessageFns<BeginRestoreRequest> = {
     }
     if (message.force !== undefined) {
       writer.uint32(128).bool(message.force);
+    }
+    if (message.schedule !== undefined) {
+      LogInBackup.encode(message.schedule, writer.uint32(138).fork()).join();
     }
     return writer;
   },
@@ -6960,6 +6970,14 @@ export const BeginRestoreRequest: MessageFns<BeginRestoreRequest> = {
             message.force = reader.bool();
             continue;
           }
+          case 17: {
+            if (tag !== 138) {
+              break;
+            }
+
+            message.schedule = LogInBackup.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6988,6 +7006,9 @@ export const BeginRestoreRequest: MessageFns<BeginRestoreRequest> = {
     message.logs = object.logs?.map((e) => LogInBackup.fromPartial(e)) || [];
     message.isDryRun = object.isDryRun ?? false;
     message.force = object.force ?? undefined;
+    message.schedule = (object.schedule !== undefined && object.schedule !== null)
+      ? LogInBackup.fromPartial(object.schedule)
+      : undefined;
     return message;
   },
 };
@@ -7123,7 +7144,7 @@ export const LogInBackup: MessageFns<LogInBackup> = {
 };
 
 function createBaseBeginRestoreResponse(): BeginRestoreResponse {
-  return { id: "", logIds: [], deadLetters: [] };
+  return { id: "", logIds: [], deadLetters: [], schedule: undefined };
 }
 
 export const BeginRestoreResponse: MessageFns<BeginRestoreResponse> = {
@@ -7136,6 +7157,9 @@ export const BeginRestoreResponse: MessageFns<BeginRestoreResponse> = {
     }
     for (const v of message.deadLetters) {
       HiddenLog.encode(v!, writer.uint32(98).fork()).join();
+    }
+    if (message.schedule !== undefined) {
+      HiddenLog.encode(message.schedule, writer.uint32(106).fork()).join();
     }
     return writer;
   },
@@ -7177,6 +7201,14 @@ export const BeginRestoreResponse: MessageFns<BeginRestoreResponse> = {
             message.deadLetters.push(HiddenLog.decode(reader, reader.uint32()));
             continue;
           }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.schedule = HiddenLog.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7197,6 +7229,9 @@ export const BeginRestoreResponse: MessageFns<BeginRestoreResponse> = {
     message.id = object.id ?? "";
     message.logIds = object.logIds?.map((e) => e) || [];
     message.deadLetters = object.deadLetters?.map((e) => HiddenLog.fromPartial(e)) || [];
+    message.schedule = (object.schedule !== undefined && object.schedule !== null)
+      ? HiddenLog.fromPartial(object.schedule)
+      : undefined;
     return message;
   },
 };
