@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { hasHyphenPart, isClassicLogName } from '@commitlog/api';
+import { hasHyphenPart, isClassicLogName, scheduleTargetOf } from '@commitlog/api';
 import type { GroupLogDescription, GroupSubscription, LogDescription } from '@commitlog/client';
 import { BackupError } from './errors.js';
 
@@ -115,7 +115,7 @@ export interface BackupContents {
   readonly groups: readonly BackedUpGroup[];
   /** The settings of partitioned logs. Each partition has their number and hash too. */
   readonly partitioned?: readonly LogDescription[] | undefined;
-  /** Set if the backup has only the log or partitioned log with this name. */
+  /** Set if the backup has only the log or partitioned log with this name, and its schedule. */
   readonly only?: string | undefined;
   /** The entries of the logs whose erasure has begun. The backup may still have their records. */
   readonly erasing?: readonly BackedUpLog[] | undefined;
@@ -238,7 +238,7 @@ export function ownStartOf({ fork }: Pick<BackedUpLog, 'fork'>): number {
 
 /** A reader refuses an unknown version, because it would drop settings or restore wrong records. */
 function versionFor({ name, partition, compaction, kafka, unreadable, hasBlanks, undecided }: BackedUpLog): number {
-  if (undecided !== undefined) return 5;
+  if (undecided !== undefined || scheduleTargetOf(name) !== undefined) return 5;
   if (unreadable !== undefined || hasBlanks) return 4;
   if (hasHyphenPart(name) || partition?.earlierPartitions !== undefined) return 3;
   const isClassic =

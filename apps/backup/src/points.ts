@@ -1,6 +1,7 @@
 import { type BackupContents, listName, timeOfKeptName } from './backup-contents.js';
 import type { BackupPlace } from './backup-place.js';
 import { BackupError } from './errors.js';
+import { isSchedule } from './schedule-logs.js';
 import { timeText } from './words.js';
 
 /*
@@ -31,6 +32,7 @@ export interface PointSummary extends Pick<Point, 'name' | 'timeMs'> {
   readonly clusterId?: string | undefined;
   /** Whether its run could not read all logs and groups. */
   readonly isIncomplete?: boolean;
+  /** Without schedules. */
   readonly logs?: number;
   readonly groups?: number;
   /**
@@ -108,7 +110,7 @@ export async function listPoints(
       continue;
     }
     const { clusterId, isIncomplete = false, groups } = contents;
-    const logs = contents.logs.filter(({ isErased }) => !isErased);
+    const logs = contents.logs.filter((log) => !log.isErased && !isSchedule(log));
     const ranges = logs
       .filter((log) => wanted !== undefined && [log.name, log.partition?.name].includes(wanted))
       .map(({ name: log, firstOffset, nextOffset }) => ({ log, firstOffset, nextOffset }));

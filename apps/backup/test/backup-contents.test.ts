@@ -19,6 +19,7 @@ it.each<[number, Partial<BackedUpLog>, boolean?]>([
   [3, { partition: { ...partition, earlierPartitions: [1] } }],
   [4, { hasBlanks: true }],
   [5, { undecided: [[0, 1]] }],
+  [5, { name: 'orders..schedule' }],
   [5, {}, true],
 ])('gives a list the version %i, which only its readers accept (%#)', (version, log, isCut) => {
   expect(storedContents({ logs: [{ ...orders, ...log }], groups: [], isCut }).version).toBe(version);

@@ -72,6 +72,13 @@ it('keeps each record of a log with retention in some point', async () => {
   for (const [at, hour] of kept.slice(1).entries()) expect(logAt(hour).firstOffset).toBeLessThanOrEqual(kept[at]!);
 });
 
+it('thins out points although a schedule has a new copy in each', async () => {
+  const logAt = (hour: number) => ({ ...log('jobs..schedule', 10 * hour, 10 * hour + 1), directory: `copy.${hour}` });
+  const { kept } = await hourlyRuns(2000, (hour) => ({ logs: [logAt(hour)] }));
+
+  expect(kept.length).toBeLessThan(130);
+});
+
 it('reads a point that must stay only once', async () => {
   const { kept, reads } = await hourlyRuns(500, (hour) => ({ logs: [log(`log-${hour}`, 0, 1)] }));
 

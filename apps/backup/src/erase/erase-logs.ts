@@ -3,6 +3,7 @@ import { edit, intactContents, markErased } from '../backup-edits.js';
 import type { BackupPlace, OpenBackup } from '../backup-place.js';
 import { BackupError } from '../errors.js';
 import { damageOf, keptPoints } from '../points.js';
+import { refuseSchedule } from '../schedule-logs.js';
 import { type Erasure, type ErasurePlan, type ErasureSelection, planErasure } from './erasure-plan.js';
 
 export interface ErasureOptions extends ErasureSelection {
@@ -11,8 +12,8 @@ export interface ErasureOptions extends ErasureSelection {
 }
 
 /**
- * Erases logs from all restore points of a backup, with their partitions, dead letters, copies and
- * cursors. It needs no cluster. After an interruption, another call completes the erasure.
+ * Erases logs from all restore points of a backup, with their partitions, dead letters, schedules,
+ * copies and cursors. It needs no cluster. After an interruption, another call completes it.
  *
  * @throws BackupError `usage` if no log has the name, or the backup is that of one log;
  *   `wrong-file` if its list is damaged; LogError `locked` during a run
@@ -21,6 +22,7 @@ export async function eraseLogs(place: BackupPlace, options: ErasureOptions): Pr
   const { name, onlyEarlierCopies = false, confirm } = options;
   // As a prefix, it would match every log.
   if (name === '') throw new BackupError('usage', 'name: expected a log or a prefix, found an empty text');
+  refuseSchedule(name);
   if ((await place.kind()) === 'one-log') throw oneLogError(place);
   const found = await intactContents(place);
   // The question comes before the lock, so that it cannot hold up a scheduled run.

@@ -57,7 +57,7 @@ export async function planErasure(
   const named = ids ? known.all.filter(({ entry }) => ids.has(entry.id)) : namedLogs(selection, known, place);
   const chosen = selection.onlyEarlierCopies
     ? known.sameAs(named.filter(({ entry }) => entry.compaction !== undefined))
-    : known.withDependents(named, ({ deadLettersOf }) => deadLettersOf);
+    : known.withDependents(named, ({ entry, scheduleOf }) => entry.deadLettersOf ?? scheduleOf);
   if (chosen.size === 0 && ids === undefined) {
     const what = selection.isPrefix ? `no log that begins with "${selection.name}" is` : `"${selection.name}" is not`;
     throw new BackupError('usage', `${what} compacted: leave out --earlier-copies to erase all records`);
@@ -92,7 +92,7 @@ type Removed = Omit<Erasure, 'unknownCopies' | 'damage'>;
 function wholeLogs(copies: readonly string[], { known, chosen }: Choice): Removed {
   const namesOf = (logs: readonly KnownLog[]): string[] =>
     [...new Set(logs.map(({ entry }) => logNameOf(entry)))].sort();
-  const withForks = known.withDependents([...chosen], ({ fork }) => fork?.source);
+  const withForks = known.withDependents([...chosen], ({ entry }) => entry.fork?.source);
   const pointsByName = new Map<string, Set<string>>();
   for (const { entry, points } of chosen) {
     const ofName = pointsByName.getOrInsert(logNameOf(entry), new Set());

@@ -1,8 +1,10 @@
 import { basename } from 'node:path';
+import { scheduleTargetOf } from '@commitlog/api';
 import { type BackedUpLog, type BackupContents, identitiesOf, partsOfName } from '../backup-contents.js';
 import type { BackupPlace } from '../backup-place.js';
 import { BackupError } from '../errors.js';
 import { damageOf, pointsFrom } from '../points.js';
+import { targetIdsIn } from '../schedule-logs.js';
 
 /*
  * One log can have several names, ids and directories in a backup, because it was undeleted under
@@ -15,6 +17,8 @@ export interface KnownLog {
   /** That of the newest point. */
   readonly entry: BackedUpLog;
   readonly links: readonly string[];
+  /** For a schedule: the id of its log or partitioned log. */
+  readonly scheduleOf: string | undefined;
   /** The names of the points that list it. */
   readonly points: Set<string>;
 }
@@ -33,9 +37,9 @@ export class KnownLogs {
     for (const { name, read } of await pointsFrom(place, current)) {
       const contents = await read().catch(damageOf);
       if (contents instanceof BackupError) known.damage.push(contents.message);
-      else for (const entry of contents.logs) known.#add(entry, entry.isErased ? undefined : name);
+      else known.#add(contents.logs, name);
     }
-    for (const entry of current.erasing ?? []) known.#add(entry, undefined);
+    known.#add(current.erasing ?? [], undefined);
     return known;
   }
 
@@ -59,13 +63,10 @@ export class KnownLogs {
   }
 
   /** Like {@link sameAs}, and then adds the logs that refer to any of them, and so on. */
-  withDependents(
-    logs: readonly KnownLog[],
-    parentOf: (entry: BackedUpLog) => string | undefined,
-  ): ReadonlySet<KnownLog> {
+  withDependents(logs: readonly KnownLog[], parentOf: (log: KnownLog) => string | undefined): ReadonlySet<KnownLog> {
     for (let found = this.sameAs(logs); ;) {
-      const ids = new Set(Array.from(found, ({ entry }) => entry.id));
-      const more = this.all.filter((log) => !found.has(log) && ids.has(parentOf(log.entry) ?? ''));
+      const ids = new Set(found.values().flatMap(({ entry }) => [entry.id, entry.partition?.id ?? entry.id]));
+      const more = this.all.filter((log) => !found.has(log) && ids.has(parentOf(log) ?? ''));
       if (more.length === 0) return found;
       found = this.sameAs([...found, ...more]);
     }
@@ -80,20 +81,23 @@ export class KnownLogs {
     return this.#byLink.get(id) ?? [];
   }
 
-  #add(entry: BackedUpLog, point: string | undefined): void {
-    const links = linksOf(entry);
-    const log = this.#logs.getOrInsertComputed(JSON.stringify(links), () => {
-      const added = { entry, links, points: new Set<string>() };
-      for (const link of links) this.#byLink.getOrInsert(link, []).push(added);
-      return added;
-    });
-    if (point !== undefined) log.points.add(point);
+  #add(entries: readonly BackedUpLog[], point: string | undefined): void {
+    const targetIds = targetIdsIn(entries);
+    for (const entry of entries) {
+      const links = linksOf(entry);
+      const log = this.#logs.getOrInsertComputed(JSON.stringify(links), () => {
+        const added = { entry, links, scheduleOf: targetIds.get(entry.id), points: new Set<string>() };
+        for (const link of links) this.#byLink.getOrInsert(link, []).push(added);
+        return added;
+      });
+      if (point !== undefined && !entry.isErased) log.points.add(point);
+    }
   }
 }
 
-/** The name by which users know an entry: for a partition, that of its partitioned log. */
+/** The name by which users know an entry: for a partition or a schedule, that of its log. */
 export function logNameOf({ name, partition }: BackedUpLog): string {
-  return partition?.name ?? name;
+  return partition?.name ?? scheduleTargetOf(name) ?? name;
 }
 
 function linksOf(entry: BackedUpLog): readonly string[] {

@@ -1,5 +1,5 @@
 import type { ListedLog } from '@commitlog/agent';
-import { defaultLog } from '@commitlog/api';
+import { defaultLog, scheduleNameOf } from '@commitlog/api';
 import { shellWord } from '@commitlog/runtime/internal';
 import type { BackupPlace } from '../backup-place.js';
 import { BackupError } from '../errors.js';
@@ -15,6 +15,7 @@ export interface ChosenLog {
   readonly partitioned: ListedLog['partitionOf'];
   /** The dead-letter logs of the parts, in their order. */
   readonly deadLetters: readonly FoundLog[];
+  readonly schedule: FoundLog | undefined;
   /** What is not restored with it. */
   readonly warnings: readonly string[];
 }
@@ -60,7 +61,8 @@ export function chosenLog(source: FoundBackup, name: string, target: string): Ch
       ? [`a backup has no settings for "${name}", so "${target}" gets 3 replicas and keeps all records`]
       : []),
   ];
-  return { parts, partitioned, deadLetters, warnings };
+  const schedule = source.others.find(({ log }) => log.name === scheduleNameOf(name));
+  return { parts, partitioned, deadLetters, schedule, warnings };
 }
 
 /** @param reason completes the warning */
@@ -71,13 +73,19 @@ export function withoutDeadLetters(chosen: ChosenLog, reason: string): ChosenLog
   return { ...chosen, deadLetters: [], warnings: [...chosen.warnings, warning] };
 }
 
+/** @param reason completes the warning. Default: no warning, because the user has chosen this */
+export function withoutSchedule(chosen: ChosenLog, reason?: string): ChosenLog {
+  const warnings = chosen.schedule && reason !== undefined ? [`the schedule is not restored${reason}`] : [];
+  return { ...chosen, schedule: undefined, warnings: [...chosen.warnings, ...warnings] };
+}
+
 export function letterLogsOf({ id }: ListedLog, { deadLetters }: ChosenLog): readonly ListedLog[] {
   return deadLetters.flatMap(({ log }) => (log.deadLettersOf === id ? log : []));
 }
 
-/** The parts, and then their dead-letter logs. */
-export function logsOf({ parts, deadLetters }: ChosenLog): readonly FoundLog[] {
-  return [...parts, ...deadLetters];
+/** The parts, their dead-letter logs, and then the schedule. */
+export function logsOf({ parts, deadLetters, schedule }: ChosenLog): readonly FoundLog[] {
+  return parts.concat(deadLetters, schedule ?? []);
 }
 
 function plainLog(source: FoundBackup, name: string, target: string): FoundLog {

@@ -8,8 +8,9 @@ import { BackupError } from '../errors.js';
 import { groupsAtOnce } from '../groups-at-once.js';
 import type { FoundBackup } from '../restore/backup-source.js';
 import { checkExpiry, type ExpiryOptions, withRetention } from '../restore/expiry.js';
+import { refuseSchedule } from '../schedule-logs.js';
 import { timeText } from '../words.js';
-import { chosenLog, logsOf, pointWith, withoutDeadLetters } from './chosen-log.js';
+import { type ChosenLog, chosenLog, logsOf, pointWith, withoutDeadLetters, withoutSchedule } from './chosen-log.js';
 import { cursorRequests } from './cursor-requests.js';
 import { contentOf, type PartContent } from './log-content.js';
 import { describedLogs, partNames } from './restore-messages.js';
@@ -24,6 +25,8 @@ export interface LogRestoreOptions extends ExpiryOptions {
    * unless it becomes the copy of a log that exists.
    */
   readonly cursors?: boolean | undefined;
+  /** Whether it gets its pending entries and crons. Default: true, unless it gets another name. */
+  readonly schedule?: boolean | undefined;
   /** Takes the name even if the deletion of its former log waits for a quorum. Default: false. */
   readonly force?: boolean | undefined;
   /** Ends the restore. Another call continues it. */
@@ -48,6 +51,8 @@ export interface RestoredLog {
   readonly logs: readonly { readonly name: string; readonly firstOffset: number; readonly endOffset: number }[];
   /** The groups whose cursors were restored. */
   readonly groups: readonly string[];
+  /** Whether its schedule was restored. */
+  readonly hasSchedule: boolean;
   /**
    * The time of the restore point, in ms since 1970. Backups stored by earlier releases have none.
    */
@@ -89,12 +94,13 @@ export async function restoreLog(
   const { retentionMs, onProgress = () => {}, onWarning = () => {} } = options;
   const calls = logs.restoreCalls as RestoreCalls | undefined;
   if (calls === undefined) throw new TypeError('client: expected one of a current @commitlog/client');
+  refuseSchedule(name);
   requireTarget(target);
   if ((await place.kind()) === 'node') {
     throw new BackupError('usage', `expected a backup, but ${place.name} is the data directory of a node`);
   }
   const { source, note } = await sourceOf(place, logs, options);
-  const found = chosenLog(withRetention(source, options), name, target);
+  const found = withChosenSchedule(chosenLog(withRetention(source, options), name, target), options);
   // The groups of the original would lag in a copy, and would lose their Kafka members.
   const cursors = options.cursors ?? (target === name || !(await exists(name, logs)));
   // Without the cursors of replays, the letters that were replayed long ago would be pending again.
@@ -118,10 +124,11 @@ export async function restoreLog(
   const pointTimeMs = source.point?.timeMs;
   const point = { source: digest, pointTimeMs: pointTimeMs === undefined ? undefined : BigInt(pointTimeMs) };
   const request = { name: target, isDryRun: false, ...point, ...describedLogs(wanted, parts) };
-  const { id, logIds, deadLetters } = await calls.begin(request, signal, partitions);
-  const chosen = deadLetters.length > 0 ? wanted : withoutDeadLetters(wanted, 'until all nodes are upgraded');
+  const { id, logIds, deadLetters, schedule } = await calls.begin(request, signal, partitions);
+  const taken = schedule === undefined ? withoutSchedule(wanted, ' until all nodes are upgraded') : wanted;
+  const chosen = deadLetters.length > 0 ? taken : withoutDeadLetters(taken, 'until all nodes are upgraded');
   for (const warning of [notes, chosen.warnings, warnings, expiry].flat()) onWarning(warning);
-  const targets = [...names.map((log, at) => ({ log, logId: logIds[at]! })), ...deadLetters];
+  const targets = names.map((log, at) => ({ log, logId: logIds[at]! })).concat(deadLetters, schedule ?? []);
   const filled = targets.map((each, at) => ({ ...each, ...parts[at]! }));
   await fillAll(filled, { signal, onProgress }, calls);
   const requests = cursorRequests(groups, chosen, targets);
@@ -130,7 +137,14 @@ export async function restoreLog(
   const restored = filled.slice(0, names.length).map(({ log, firstOffset, endOffset }) => {
     return { name: log, firstOffset, endOffset };
   });
-  return { name: target, id, logs: restored, groups: [...new Set(requests.map(({ group }) => group))], pointTimeMs };
+  const readers = [...new Set(requests.map(({ group }) => group))];
+  return { name: target, id, logs: restored, groups: readers, hasSchedule: schedule !== undefined, pointTimeMs };
+}
+
+function withChosenSchedule(chosen: ChosenLog, { name, as = name, schedule }: LogRestoreOptions): ChosenLog {
+  if (schedule ?? as === name) return chosen;
+  const reason = `, so that "${as}" repeats no deliveries and crons of "${name}". To restore it too, add --schedule`;
+  return withoutSchedule(chosen, schedule === undefined ? reason : undefined);
 }
 
 async function fillAll(

@@ -24,14 +24,15 @@ export function partNames({ parts, partitioned }: ChosenLog, target: string): re
 export function describedLogs(
   chosen: ChosenLog,
   extents: readonly Extent[] = [],
-): Pick<logsV1.BeginRestoreRequest, 'logs' | 'partitioned'> {
+): Pick<logsV1.BeginRestoreRequest, 'logs' | 'partitioned' | 'schedule'> {
   const { parts, partitioned } = chosen;
   const extentsById = new Map(logsOf(chosen).map(({ log }, at) => [log.id, extents[at]]));
   const logs = parts.map(({ log }) => ({
     ...describedLog(log, extentsById.get(log.id), partitioned !== undefined),
     deadLetters: letterLogsOf(log, chosen).map((each) => describedLog(each, extentsById.get(each.id), false)),
   }));
-  if (partitioned === undefined) return { logs };
+  const schedule = chosen.schedule && describedLog(chosen.schedule.log, extentsById.get(chosen.schedule.log.id), false);
+  if (partitioned === undefined) return { logs, schedule };
   const { count: partitions, hash, contentType = '', earlierCounts, keyPlacement } = partitioned;
   const growth = earlierCounts && { earlierCounts: [...earlierCounts] };
   const whole = {
@@ -42,7 +43,7 @@ export function describedLogs(
     growth,
     keyPlacement: keyPlacement?.state,
   };
-  return { logs, partitioned: logsV1.PartitionedLogDescription.fromPartial(whole) };
+  return { logs, schedule, partitioned: logsV1.PartitionedLogDescription.fromPartial(whole) };
 }
 
 function describedLog(log: ListedLog, extent: Extent | undefined, isPartition: boolean): logsV1.LogInBackup {

@@ -1,4 +1,5 @@
 import type { GroupToRestore } from '@commitlog/agent';
+import { scheduleTargetOf } from '@commitlog/api';
 import { mapAtOnce } from '@commitlog/runtime';
 import { shellWord } from '@commitlog/runtime/internal';
 import { requireDistinct } from '../backup-check.js';
@@ -11,13 +12,13 @@ import { count, timeText } from '../words.js';
 import type { FoundCluster, FoundRecords } from './found-cluster.js';
 import { groupOf, type ListedEntry, listedEntries, withCursorsOf } from './listed-logs.js';
 import { type Extent, plainRecords, recordsOf, unused } from './point-records.js';
-import { isNamed, noSuchLog, readersOf, selectedIds } from './restore-selection.js';
+import { isNamed, isScheduleOf, noSuchLog, readersOf, selectedIds } from './restore-selection.js';
 
 /** Which part of a backup is restored. */
 export interface Selection {
   /**
-   * Only these logs or partitioned logs, with their dead letters and groups. Each comes from the
-   * newest restore point that has it. Default: all logs of one point.
+   * Only these logs or partitioned logs, with their dead letters, schedules and groups. Each comes
+   * from the newest restore point that has it. Default: all logs of one point.
    */
   readonly logs?: readonly string[] | undefined;
   /** Ignores the restore points after this time, in ms since 1970. */
@@ -129,7 +130,8 @@ async function partsWith(names: readonly string[], points: readonly Point[], war
       warnings.push(`a restore point is skipped: ${contents.message}`);
       continue;
     }
-    const all = listedEntries(contents).filter(({ entry }) => !entry.isErased);
+    const listed = listedEntries(contents);
+    const all = listed.filter(({ entry }) => !entry.isErased);
     // A deleted log is listed only for the sake of its forks.
     const existing = all.filter(({ entry }) => entry.deleteTimeMs === undefined);
     const found = wanted.filter((name) => name === 'default' || existing.some(({ log }) => isNamed(log, name)));
@@ -141,7 +143,8 @@ async function partsWith(names: readonly string[], points: readonly Point[], war
     }
     const logs = all.map(({ log }) => log);
     const ids = new Set([...selectedIds(logs, found)].filter((id) => !taken.has(id)));
-    const entries = all.filter(({ log }) => ids.has(log.id));
+    // An erased schedule gets a warning.
+    const entries = listed.filter(({ entry, log }) => (entry.isErased ? isScheduleOf(log, found) : ids.has(log.id)));
     // Only a log that lacks records can lack the results of a group.
     const isWhole = entries.every(({ entry }) => !entry.isOutdated);
     const groups = contents.groups.map(({ cursors, ...group }) =>
@@ -166,6 +169,7 @@ function warningsOf({ point, contents, entries }: Part, selection: Selection): r
   const erased = named(({ isErased }) => isErased);
   const replaced = point.name === listName ? [] : named((entry) => mayBeReplaced(entry) && !entry.isErased);
   const transactional = named((entry) => hadTransactions(entry) && !entry.isErased);
+  const scheduled = entries.flatMap(({ entry }) => (entry.isErased ? [] : (scheduleTargetOf(entry.name) ?? [])));
   const warnings: string[] = [];
   if (contents.isIncomplete && selection.logs === undefined) {
     warnings.push(`the restore point ${of(point)} is incomplete: its run could not read all logs and groups`);
@@ -174,6 +178,11 @@ function warningsOf({ point, contents, entries }: Part, selection: Selection): r
     warnings.push(`${quoted(outdated)} may lack records, because the run ${of(point)} could not read it`);
   if (erased.length > 0) warnings.push(`${quoted(erased)} is left out: its records are no longer in the backup`);
   if (transactional.length > 0 && !contents.isCut) warnings.push(transactionsWarning(transactional, point));
+  if (scheduled.length > 0 && !contents.isCut) {
+    warnings.push(
+      `${quoted(scheduled)} has a schedule, and the restore point ${of(point)} is not the cluster at one instant. Records that were due around that time may be delivered again, or be missing`,
+    );
+  }
   if (replaced.length > 0) {
     warnings.push(
       `an earlier release has stored this restore point, and kept only the newest copy of a compacted log. So ${quoted(replaced)} may lack the keys that were overwritten, deleted or trimmed after the point`,

@@ -13,6 +13,8 @@ export interface FoundRecords {
   readonly isUnused?: boolean;
   /** Whether damage hides where the log ends. */
   readonly isEndLost?: boolean;
+  /** Whether a backup's copy ends before the offset that its list has. */
+  readonly endsEarly?: boolean;
   /** Whether the newest copy may be older than the cursors of consumer groups. */
   readonly mayLackResults?: boolean;
   /** What may be wrong with the newest copy. */

@@ -63,7 +63,7 @@ export function plainRecords(log: BackedUpLog, copy: LogCopy, { isExact, allReco
   const copies = [{ ...copy, firstOffset, nextOffset }];
   if (nextOffset >= end) return { copies };
   const warning = `${endsEarly(log, nextOffset)}: the records in between are lost`;
-  return { copies, mayLackResults: true, warnings: [warning] };
+  return { copies, endsEarly: true, mayLackResults: true, warnings: [warning] };
 }
 
 /**

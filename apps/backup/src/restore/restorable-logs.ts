@@ -1,11 +1,12 @@
 import type { LogToRestore } from '@commitlog/agent';
+import { defaultLog, scheduleTargetOf } from '@commitlog/api';
 
 /**
  * Decides what to restore of the logs that were found. Some may be missing or incomplete.
  *
  * A fork keeps only its own records if its source is missing or ends before them. Otherwise new
  * records of the source would appear in the fork. A deleted log is left out if no fork needs its
- * records, because its name would stay taken.
+ * records, because its name would stay taken. A schedule is left out if its log is.
  */
 export function restorableLogs(logs: readonly LogToRestore[]): readonly LogToRestore[] {
   const ends = new Map(logs.map((log) => [log.id, endOf(log)]));
@@ -14,7 +15,12 @@ export function restorableLogs(logs: readonly LogToRestore[]): readonly LogToRes
     return fork === undefined || (ends.get(fork.source) ?? -1) >= fork.offset ? log : withoutSource(log);
   });
   const needed = neededIds(restorable);
-  return restorable.filter(({ id }) => needed.has(id));
+  const existing = logs.filter(({ stream }) => stream?.forksOnlyMs === undefined);
+  const targets = new Set([defaultLog, ...existing.map((log) => (log.partitionOf ?? log).name)]);
+  return restorable.filter(({ id, name }) => {
+    const target = scheduleTargetOf(name);
+    return needed.has(id) && (target === undefined || targets.has(target));
+  });
 }
 
 /** The offset of the next record. */

@@ -1,6 +1,7 @@
 import type { LogToRestore, RecordsToRestore } from '@commitlog/agent';
 import type { OffsetRange } from '../history-parts.js';
 import { archiveProblemAt, type LogCopy } from '../log-copy.js';
+import { isSchedule } from '../schedule-logs.js';
 import type { FoundRecords } from './found-cluster.js';
 import { hasLaterOutcome, intactRecords, type Side } from './intact-records.js';
 import { restorableLogs } from './restorable-logs.js';
@@ -70,6 +71,11 @@ export async function planRestore(source: RestoreSource, options: Options): Prom
       );
     }
     const { records, losses } = await intactRecords(newest, older, { ...options, isCompacted });
+    // One side of the damage would repeat deliveries, or lack the snapshot that it needs.
+    if (isSchedule({ name: log }) && (losses.length > 0 || isEndLost || found.endsEarly)) {
+      lost.push({ log, reason: `a schedule is restored only whole, and ${newest.dir} lacks some of its records` });
+      return undefined;
+    }
     for (const loss of losses) {
       const { firstOffset } = loss.damaged[0]!;
       for (const { archive } of copies)

@@ -1,7 +1,8 @@
 import type { GroupToRestore, ListedLog } from '@commitlog/agent';
-import { defaultLog } from '@commitlog/api';
+import { defaultLog, scheduleTargetOf } from '@commitlog/api';
 import { replayGroupOf } from '@commitlog/record';
 import { BackupError } from '../errors.js';
+import { refuseSchedule } from '../schedule-logs.js';
 import type { FoundCluster } from './found-cluster.js';
 
 /** Whether a name in `--log` stands for this log. */
@@ -9,20 +10,27 @@ export function isNamed(log: Pick<ListedLog, 'name' | 'partitionOf'>, name: stri
   return log.name === name || log.partitionOf?.name === name;
 }
 
+export function isScheduleOf(log: Pick<ListedLog, 'name'>, names: readonly string[]): boolean {
+  const target = scheduleTargetOf(log.name);
+  return target !== undefined && names.includes(target);
+}
+
 /**
- * The ids of some logs and partitioned logs, with their dead letters and the sources of their
- * forks.
+ * The ids of some logs and partitioned logs, with their dead letters, their schedules and the
+ * sources of their forks.
  *
  * @throws BackupError `usage` if one of the names is unknown
  */
 export function selectedIds(logs: readonly ListedLog[], names: readonly string[]): ReadonlySet<string> {
   const ids = new Set<string>(names.filter((name) => name === defaultLog));
   for (const name of names.filter((each) => each !== defaultLog)) {
+    refuseSchedule(name);
     const named = logs.filter((log) => isNamed(log, name));
     if (named.length === 0) throw noSuchLog(name, 'check --log');
     for (const { id } of named) ids.add(id);
   }
   for (const { id, deadLettersOf = '' } of logs) if (ids.has(deadLettersOf)) ids.add(id);
+  for (const log of logs) if (isScheduleOf(log, names)) ids.add(log.id);
   const sources = new Map(logs.map(({ id, stream }) => [id, stream?.fork?.source]));
   // The loop also visits the ids that it adds.
   for (const id of ids) ids.add(sources.get(id) ?? id);

@@ -1,9 +1,11 @@
+import { scheduleTargetOf } from '@commitlog/api';
 import type { BackupPlace } from '../backup-place.js';
 import type { BackupComponents } from '../components.js';
 import { BackupError } from '../errors.js';
 import { unreadable } from '../files.js';
 import type { LogCopy } from '../log-copy.js';
 import { isDataDirectory, logDirectoryIn } from '../log-directory.js';
+import { isSchedule } from '../schedule-logs.js';
 import type { SourceArchive } from './archived-copy.js';
 import { clusterInBackup, type FoundBackup, type Selection } from './backup-source.js';
 import type { FoundCluster, FoundRecords } from './found-cluster.js';
@@ -70,8 +72,10 @@ async function isNode(dir: string, components: Components): Promise<boolean> {
 function withBackup(cluster: FoundCluster, backup: FoundCluster): FoundCluster {
   const backedUp = new Map(backup.others.map(({ log, found }) => [log.id, found]));
   const ids = new Set(cluster.others.map(({ log }) => log.id));
+  const names = new Set(cluster.others.map(({ log }) => (log.partitionOf ?? log).name)).add('default');
   const leftOut = backup.others
-    .filter(({ log }) => !ids.has(log.id))
+    // The warning for a log includes its schedule.
+    .filter(({ log }) => !ids.has(log.id) && (!isSchedule(log) || names.has(scheduleTargetOf(log.name)!)))
     .map(
       ({ log }) =>
         `the log "${log.name}" of the backup is left out: it was deleted, or is newer than the nodes' catalog`,

@@ -4,16 +4,17 @@ import { untilAborted } from '@commitlog/runtime';
 import type { BackupChange, BackupPlace } from '../backup-place.js';
 import { BackupError } from '../errors.js';
 import { damageOf } from '../points.js';
+import { refuseSchedule } from '../schedule-logs.js';
 import { clockErrorOf, clockWarning } from './clock-check.js';
 import { type ClusterUpdate, updateBackup } from './cluster-backup.js';
 import { identify } from './log-identity.js';
-import { type OneLogUpdate, updateOneLog } from './one-log-backup.js';
+import { describeOneLog, type OneLogUpdate, updateOneLog } from './one-log-backup.js';
 import { OpenTransactions } from './open-transactions.js';
 import type { RunOptions } from './run-options.js';
 import { removeUnneededRecords } from './unneeded-records.js';
 
 export interface BackupOptions {
-  /** Copies only this log or partitioned log, and no groups. Later runs keep to that. */
+  /** Copies only this log or partitioned log, with its schedule. Later runs keep to that. */
   readonly log?: string | undefined;
   /**
    * Whether to check all earlier records and points, and replace what is damaged. Default: false.
@@ -61,6 +62,7 @@ export async function backUp(
   if (keepWithinMs !== undefined && !(keepWithinMs > 0)) {
     throw new BackupError('usage', `keepWithinMs: expected a positive number, found ${keepWithinMs}`);
   }
+  if (options.log !== undefined) refuseSchedule(options.log);
   if ((await place.kind()) === 'node') {
     const message = `${place.name} is the data directory of a node: name the directory that the backup is written to`;
     throw new BackupError('wrong-file', message, { path: place.name });
@@ -85,11 +87,18 @@ async function update(place: BackupPlace, client: Commitlog, options: RunOptions
   const path = place.name;
   const kind = await place.kind();
   const name = options.only ?? (kind === 'one-log' ? await onlyLogOf(place) : undefined);
-  if (name !== undefined) {
+  // The log may have had a schedule when the backup began.
+  const hasList = name !== undefined && kind === 'cluster' && (await place.contents())?.only === name;
+  if (name !== undefined && !hasList) {
     const found = await untilAborted(kindOf(name, client, options.signal), options.signal);
-    if ('logId' in found)
-      return { kind: 'one-log', ...(await updateOneLog(place, client, { ...options, name, ...found })) };
-    if (kind === 'one-log') {
+    if ('logId' in found) {
+      const wanted = { ...options, name, ...found };
+      const described = await untilAborted(describeOneLog(client, wanted), options.signal);
+      // A log and its schedule need a cut, and the layout of a cluster's backup.
+      if (kind === 'one-log' || !described.hasSchedule) {
+        return { kind: 'one-log', ...(await updateOneLog(place, client, { ...wanted, ...described })) };
+      }
+    } else if (kind === 'one-log') {
       const message = `${path} is the backup of one log, but "${name}" ${found.why}: name an empty directory or prefix`;
       throw new BackupError('wrong-file', message, { path });
     }

@@ -4,9 +4,10 @@ import { LogError } from '@commitlog/log';
 import { hasErrorCode, mapAtOnce } from '@commitlog/runtime';
 import type { BackedUpLog } from '../backup-contents.js';
 import { isExpected, isUnreached } from '../errors.js';
+import { isSchedule } from '../schedule-logs.js';
 import { BrokenOff } from './backup-log.js';
 import type { ClusterState } from './cluster-state.js';
-import { CompactionLease } from './compaction-lease.js';
+import { CompactionLease, needsLease } from './compaction-lease.js';
 import { LogAtCut } from './log-at-cut.js';
 import { identityOf } from './log-identity.js';
 import { type LogToUpdate, type LogUpdateComponents, type UpdatedLog, updateLog } from './log-update.js';
@@ -115,12 +116,12 @@ export class BackupRun {
       const isKnown = log.state === 'created' || (needsQuorum && this.#atCut.has(log.id));
       if (isKnown || (await this.#isReadable(log, needsQuorum))) readable.add(log);
     });
-    const rankOf = ({ id, compaction }: LogDescription): number => {
+    const rankOf = (log: LogDescription): number => {
       // These wait for a transaction, and must not hold up the others.
-      if (this.#ends.get(id)?.isBlocked) return 3;
-      if (this.#settings.overtaking.has(id)) return 0;
-      // Their compaction waits.
-      return compaction === undefined ? 2 : 1;
+      if (this.#ends.get(log.id)?.isBlocked) return 3;
+      if (this.#settings.overtaking.has(log.id)) return 0;
+      // Their compaction or trim waits.
+      return needsLease(log) ? 1 : 2;
     };
     const ordered = logs.toSorted((one, other) => rankOf(one) - rankOf(other));
     // `default` first, because it shows whether the backup belongs to this cluster.
@@ -188,6 +189,10 @@ export class BackupRun {
     const isBound = wasBound || now.entry.hasTransactions;
     const copied = isBound ? { ...now, entry: { ...now.entry, boundTo: this.#identityOf(log) } } : now;
     const exact = log.state === 'created' ? copied : atCut?.entryOf(copied);
+    if (atCut !== undefined && exact === undefined && isSchedule(log)) {
+      // The snapshot of its new start may be after the end of the cut, so the copy is useless.
+      throw new ApiError('ABORTED', 'it was trimmed during the backup: run the command again');
+    }
     outcome.updated = this.#withEarlier(exact ?? copied);
     if (atCut !== undefined) outcome[exact === undefined ? 'isOvertaken' : 'isAtCut'] = true;
   }

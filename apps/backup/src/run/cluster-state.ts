@@ -1,3 +1,4 @@
+import { scheduleTargetOf } from '@commitlog/api';
 import type { Commitlog, CutEnd, LogDescription } from '@commitlog/client';
 import type { BackedUpGroup } from '../backup-contents.js';
 import { backedUpGroup, groupsOf } from './group-cursors.js';
@@ -16,7 +17,7 @@ export interface ClusterState {
   readonly hidden: { readonly logs: boolean; readonly groups: boolean };
 }
 
-/** @param only the name of a partitioned or compacted log. Default: all logs, and the groups */
+/** @param only the name of a log or a partitioned log. Default: all logs, and the groups */
 export async function stateOf(client: Commitlog, only: string | undefined, signal: AbortSignal): Promise<ClusterState> {
   const cut = await client.logs.takeCut({ name: only, signal });
   const { logs, partitioned, ...state } =
@@ -26,7 +27,7 @@ export async function stateOf(client: Commitlog, only: string | undefined, signa
   const isWanted = (name: string | undefined): boolean => only === undefined || name === only;
   return {
     ...state,
-    logs: logs.filter(({ name, partition, compaction }) => isWanted(partition?.name) || (compaction && isWanted(name))),
+    logs: logs.filter(({ name, partition }) => [name, partition?.name, scheduleTargetOf(name)].some(isWanted)),
     partitioned: partitioned.filter(({ name }) => isWanted(name)),
     hidden: only === undefined ? state.hidden : { logs: false, groups: false },
   };

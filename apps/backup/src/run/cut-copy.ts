@@ -54,7 +54,7 @@ export async function copyCut(
     const state = await untilAborted(stateOf(client, before.only, signal), signal);
     const timeMs = place.clock.wallMs() - clockErrorMs;
     if (before.only !== undefined && state.logs.length === 0) {
-      const message = `${place.name} is the backup of "${before.only}", but this client finds no such partitioned or compacted log`;
+      const message = `${place.name} is the backup of "${before.only}", but this client finds no such log`;
       throw new ApiError('LOG_NOT_FOUND', message);
     }
     const entries = earlierEntries(state.logs, before.logs);

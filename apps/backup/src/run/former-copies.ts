@@ -3,11 +3,14 @@ import { markErased } from '../backup-edits.js';
 import { copyNamed, directoriesIn, type OpenBackup } from '../backup-place.js';
 import { BackupError } from '../errors.js';
 import { damageOf, keptPoints } from '../points.js';
+import { isSchedule } from '../schedule-logs.js';
 
 /*
  * After a compaction or a trim, a compacted log gets a new copy, and the former one stays for the
  * earlier restore points. It has all of the log, and the values that were erased since. So unlike
  * other records, it leaves a backup also without `--keep-within`.
+ *
+ * A schedule also gets a new copy after a trim. Its former one stays as long as a point uses it.
  */
 
 /** How long the points of former copies stay without `--keep-within`. */
@@ -124,7 +127,9 @@ class CopyUses {
     return this.#erased.has(directory) || number >= (this.#seriesStarts.get(id) ?? Number.POSITIVE_INFINITY);
   }
 
-  #addSeries({ series, directory }: BackedUpLog): void {
+  #addSeries(log: BackedUpLog): void {
+    const { series, directory } = log;
+    if (directory !== undefined && isSchedule(log)) this.#seriesStarts.set(partsOfName(directory).id, 1);
     if (series === undefined || directory === undefined) return;
     const [first, last] = [partsOfName(series), partsOfName(directory)];
     // After a restore, the series continues under the new id of the log.

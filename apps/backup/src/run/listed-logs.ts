@@ -2,6 +2,7 @@ import { ApiError } from '@commitlog/api';
 import type { Commitlog, CommitlogError, LogDescription } from '@commitlog/client';
 import type { BackedUpLog, BackupContents } from '../backup-contents.js';
 import type { ExpectedError } from '../errors.js';
+import { targetIdsIn } from '../schedule-logs.js';
 import { logsOf } from './cluster-state.js';
 import { withoutDeletedLogs } from './deleted-logs.js';
 import { recordsOf } from './log-at-cut.js';
@@ -70,7 +71,8 @@ export async function entriesAfter(
   const continued = new Set(entries.values());
   const gone = [...missing].flatMap(([id, old]) => outcomes.get(id)?.log ?? (continued.has(old!) ? [] : old!));
   const remaining = [...second, ...denied.map(({ earlier }) => earlier)];
-  return { contents: withoutDeletedLogs(contents, gone, remaining), failures, known, deniedIds };
+  const targetIds = new Map([...targetIdsIn(before.logs), ...targetIdsIn(listed)]);
+  return { contents: withoutDeletedLogs(contents, gone, remaining, targetIds), failures, known, deniedIds };
 }
 
 /**

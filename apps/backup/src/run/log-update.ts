@@ -4,6 +4,7 @@ import { copyNamed, type OpenBackup } from '../backup-place.js';
 import type { CopyHead, CopySummary } from '../compacted-copy.js';
 import { BackupError } from '../errors.js';
 import { isDamage } from '../log-copy.js';
+import { isSchedule } from '../schedule-logs.js';
 import { BackupLog, BrokenOff, UnreadableRecords, type Update, type UpdateOptions } from './backup-log.js';
 import { CompactedBackup, type CompactedUpdate, Superseded } from './compacted-backup.js';
 import { withoutStaleProgress } from './stale-progress.js';
@@ -100,8 +101,11 @@ async function copyRecords(
     }
   };
   // The directories of `default` do not name its cluster, and earlier clusters may have lower ones.
+  // A busy schedule begins a copy in each run, and never continues an earlier one.
   const firstPart =
-    log.name === 'default' && listed?.directory !== undefined ? partsOfName(listed.directory).number : 1;
+    (log.name === 'default' || isSchedule(log)) && listed?.directory !== undefined
+      ? partsOfName(listed.directory).number
+      : 1;
   for (const tried of directoriesFor(log.id, own, owned, firstPart)) {
     const attempt = (): Promise<UpdatedCopy> =>
       updateIn(tried).catch((error: unknown) => {

@@ -1,4 +1,4 @@
-import { ApiError } from '@commitlog/api';
+import { ApiError, scheduleTargetOf } from '@commitlog/api';
 import type { Commitlog, LogDescription } from '@commitlog/client';
 import { unreadableText } from '../backup-check.js';
 import type { BackedUpGroup, BackupContents } from '../backup-contents.js';
@@ -65,10 +65,16 @@ export async function contentsAfter(run: Run, client: Commitlog, signal: AbortSi
     partitioned: state.logs.some(({ partition }) => partition !== undefined) ? state.partitioned : undefined,
     only: before.only,
   };
-  const gone = deleted.flatMap(({ id, name }) => (contents.some((entry) => entry.id === id) ? [] : name));
+  const gone = deleted.flatMap(({ id, name }) =>
+    contents.some((entry) => entry.id === id) ? [] : (scheduleTargetOf(name) ?? name),
+  );
   const warnings = [
     ...unreadable.map((log) => `the backup of ${unreadableText(log)}`),
-    ...listed('these logs were deleted before the run could copy them', gone, 'The restore point lacks them.'),
+    ...listed(
+      'these logs were deleted before the run could copy them',
+      [...new Set(gone)],
+      'The restore point lacks them.',
+    ),
   ];
   return { after, known, failures, groupFailures: denied, warnings };
 }

@@ -2,6 +2,7 @@ import { type BackedUpLog, type BackupContents, identitiesOf } from '../backup-c
 import type { OpenBackup } from '../backup-place.js';
 import { BackupError } from '../errors.js';
 import { damageOf, type EarlierPoint, keptPoints } from '../points.js';
+import { isSchedule } from '../schedule-logs.js';
 import { listed } from '../words.js';
 
 export interface OldPointOptions {
@@ -50,7 +51,7 @@ async function lastCopiesIn(
   return lastCopies;
 }
 
-/** A deleted log stays in the list only for its forks. */
+/** A deleted log stays in the list only for its forks. The name of a log includes its schedule. */
 function restorableLogs({ logs }: BackupContents): readonly BackedUpLog[] {
-  return logs.filter(({ isErased, deleteTimeMs }) => !isErased && deleteTimeMs === undefined);
+  return logs.filter((log) => !log.isErased && log.deleteTimeMs === undefined && !isSchedule(log));
 }

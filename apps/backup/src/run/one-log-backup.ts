@@ -1,3 +1,4 @@
+import { scheduleNameOf } from '@commitlog/api';
 import type { Commitlog, LogDescription, LogHandle } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
 import { type BackedUpLog, type BackupContents, onlyDirectory } from '../backup-contents.js';
@@ -20,6 +21,8 @@ export interface OneLogUpdate extends Update {
   readonly timeMs: number;
   /** The copies that the backup keeps of unfinished runs and lost lists. */
   readonly setAside: readonly string[];
+  /** Whether the log has got a schedule since this backup began, which has no place for it. */
+  readonly lacksSchedule: boolean;
 }
 
 interface Options extends RunOptions {
@@ -28,15 +31,24 @@ interface Options extends RunOptions {
   readonly logId: string | undefined;
 }
 
+/** What the catalog says about the log. */
+interface Described {
+  readonly description: LogDescription | undefined;
+  readonly hasSchedule: boolean;
+}
+
 /**
  * Adds the new records of a log to a backup that has only this log. The first run creates it.
  *
  * @throws CommitlogError; BrokenOff unless the log continues this backup
  */
-export async function updateOneLog(place: BackupPlace, client: Commitlog, options: Options): Promise<OneLogUpdate> {
-  const { name, logId, repairs, signal, onProgress } = options;
+export async function updateOneLog(
+  place: BackupPlace,
+  client: Commitlog,
+  options: Options & Described,
+): Promise<OneLogUpdate> {
+  const { name, logId, description, hasSchedule, repairs, signal, onProgress } = options;
   const clusterId = await untilAborted(client.clusterId(), signal);
-  const description = await untilAborted(describe(client, options), signal);
   const log = client.log(name);
   const run = async (change: BackupChange): Promise<OneLogUpdate> => {
     const isNew = (await place.kind()) === 'empty';
@@ -74,7 +86,7 @@ export async function updateOneLog(place: BackupPlace, client: Commitlog, option
     };
     const after = { clusterId, logs: [entry], groups: [], only: name };
     const { timeMs } = await publishPoint({ before, after }, { place, change }, options);
-    return { ...update, hasBlanks, log: name, timeMs, setAside: await place.copies() };
+    return { ...update, hasBlanks, log: name, timeMs, setAside: await place.copies(), lacksSchedule: hasSchedule };
   };
   try {
     return await place.change(run, { isOneLog: true, repairs });
@@ -108,18 +120,25 @@ const unknownSettings: Omit<BackedUpLog, 'nextOffset' | 'term'> = {
   ...{ id: '', name: '', replicas: 3, retention: {}, createTimeMs: 0 },
 };
 
-/** The records can be copied also while the catalog has no leader. */
-async function describe({ logs }: Commitlog, { name, logId, onWarning }: Options): Promise<LogDescription | undefined> {
-  // The settings of `default` are not restored.
-  if (logId === undefined) return undefined;
-  try {
+/** The records can be copied also while the catalog has no leader, so this only warns of that. */
+export async function describeOneLog({ logs }: Commitlog, { name, logId, onWarning }: Options): Promise<Described> {
+  const find = async (wanted: string): Promise<LogDescription | undefined> => {
     // The log with exactly this name comes first.
-    for await (const log of logs.list({ prefix: name, forkSources: true })) return log.id === logId ? log : undefined;
+    for await (const log of logs.list({ prefix: wanted, forkSources: true }))
+      return log.name === wanted ? log : undefined;
+    return undefined;
+  };
+  try {
+    const [log, schedule] = await Promise.all([find(name), find(scheduleNameOf(name))]);
+    // `default` has no id here, and its settings are not restored.
+    return { description: log?.id === logId ? log : undefined, hasSchedule: schedule !== undefined };
   } catch (error) {
     if (!isExpected(error)) throw error;
-    onWarning(`the settings of "${name}" are not updated in the backup: ${error.message}`);
+    onWarning(
+      `the settings of "${name}" are not updated in the backup, and any schedule is left out: ${error.message}`,
+    );
+    return { description: undefined, hasSchedule: false };
   }
-  return undefined;
 }
 
 /** The records do not depend on the list, so a run replaces a damaged one. */

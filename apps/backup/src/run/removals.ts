@@ -1,4 +1,5 @@
 import { type BackedUpLog, type BackupContents, ownStartOf } from '../backup-contents.js';
+import { isSchedule } from '../schedule-logs.js';
 import { listed, offsetsOf, timeText } from '../words.js';
 import type { UpdatedLog } from './log-update.js';
 import type { KeptPoint } from './new-point.js';
@@ -44,7 +45,7 @@ export function removalWarnings({ losses, gaps, vanished }: Removals, last: Kept
 export function gapsOf(logs: readonly UpdatedLog[], entries: ReadonlyMap<string, BackedUpLog>): readonly Gap[] {
   return logs.flatMap(({ entry: { id, name, firstOffset = 0 }, firstOffset: copyStart }) => {
     const old = entries.get(id);
-    if (old === undefined) return [];
+    if (old === undefined || isSchedule(old)) return [];
     const gap = {
       firstOffset: Math.max(old.nextOffset, ownStartOf(old)),
       nextOffset: Math.min(firstOffset, copyStart),
@@ -64,7 +65,7 @@ export function vanishedOf(
   const wholes = new Set(after.logs.map(({ partition }) => partition?.id));
   // A stream with a time to live is meant to vanish.
   const vanished = before.logs.filter(
-    (log) => exists(log) && !remaining.has(log.id) && (log.ttlMs ?? log.expireTimeMs) === undefined,
+    (log) => exists(log) && !isSchedule(log) && !remaining.has(log.id) && (log.ttlMs ?? log.expireTimeMs) === undefined,
   );
   const names = vanished.map(({ name, partition }) => (partition && !wholes.has(partition.id) ? partition.name : name));
   return [...new Set(names)];

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type BackedUpGroup, type BackedUpLog, type BackupContents, seriesOf } from '../backup-contents.js';
+import { isSchedule } from '../schedule-logs.js';
 
 /** The entries of one log in the last run and in this run. */
 interface EntryPair {
@@ -38,6 +39,8 @@ function lossOfLog({ old, now }: EntryPair): string | undefined {
   const log = `the log "${old.name}"`;
   if (now === undefined) return `${log} is missing`;
   if (now.nextOffset < old.nextOffset) return `${log} ends at offset ${now.nextOffset} instead of ${old.nextOffset}`;
+  // Each of its own trims can make a schedule start again, and it has no settings of its own.
+  if (isSchedule(old)) return undefined;
   if (old.directory !== undefined && seriesOf(now) !== seriesOf(old)) return `${log} starts again in another directory`;
   if (old.isClosed && !now.isClosed) return `${log} is no longer closed`;
   const settings = ['replicas', 'retention', 'compaction', 'kafka'] as const;

@@ -2,11 +2,12 @@ import { type BackedUpLog, type BackupContents, seriesOf } from '../backup-conte
 import type { OpenBackup } from '../backup-place.js';
 import { BackupError } from '../errors.js';
 import { damageOf, type EarlierPoint } from '../points.js';
+import { isSchedule } from '../schedule-logs.js';
 
 /*
  * Old restore points are thinned out, so that a year of hourly runs leaves about a hundred. That
  * never removes the last point that has a log or a range of it. The only records that it frees are
- * values which compaction has replaced.
+ * values which compaction has replaced, and earlier states of schedules.
  */
 
 /** All points of this time stay. */
@@ -59,7 +60,7 @@ function isCovered({ previous, point, next }: Neighbours<BackedUpLog | undefined
   if (next?.name !== point.name || next.nextOffset < point.nextOffset || next.isErased) return false;
   // A deleted log stays in the list for its forks.
   if (next.deleteTimeMs !== point.deleteTimeMs) return false;
-  if (point.directory === undefined) return true;
+  if (point.directory === undefined || isSchedule(point)) return true;
   if (seriesOf(next) !== seriesOf(point)) return false;
   const startOf = ({ firstOffset = 0 }: BackedUpLog): number => firstOffset;
   if (startOf(next) <= startOf(point)) return true;

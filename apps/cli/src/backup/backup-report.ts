@@ -3,6 +3,7 @@ import type { BackupResult, ClusterUpdate, OneLogUpdate, PointSummary } from '@c
 import type { Result } from '../invocation.js';
 import { count, moment, range, some } from '../presentation/quantity.js';
 import { numeric, table } from '../presentation/table.js';
+import { countOfLogs, labelOfLog } from './log-names.js';
 
 /** Maximum number of logs in a list for people. */
 const rowsMax = 50;
@@ -36,10 +37,15 @@ function clusterReport(update: ClusterUpdate, dir: string): Result {
   });
   const bounds = logs.map((log) => boundOf(log.entry, log));
   const rows = logs.map(({ entry, added, records, firstOffset }, at) => {
-    return [entry.name, count(added), `${bounds[at]}${count(records)}`, range(firstOffset, entry.nextOffset - 1)];
+    return [
+      labelOfLog(entry.name),
+      count(added),
+      `${bounds[at]}${count(records)}`,
+      range(firstOffset, entry.nextOffset - 1),
+    ];
   });
   const columns = ['log', numeric('added'), numeric('records'), 'offsets'];
-  const whole = `${dir} has ${some(logs.length, 'log')} with ${bounds.find(Boolean) ?? ''}${some(sum('records'), 'record')}, and ${some(groups, 'consumer group')}`;
+  const whole = `${dir} has ${countOfLogs(lines.map(({ log }) => log))} with ${bounds.find(Boolean) ?? ''}${some(sum('records'), 'record')}, and ${some(groups, 'consumer group')}`;
   return {
     json: {
       ...{ dir, ...lines.find(({ log }) => log === 'default'), logs: lines, groups },
@@ -82,9 +88,12 @@ export function lacksRecords(result: BackupResult): boolean {
   return hasUnreadable || damageLines(result).length > 0;
 }
 
-/** The message for a run whose client may not see all logs and groups. */
+/** The message for a run whose client may not see all logs and groups, or that lacks a schedule. */
 export function hiddenProblem(result: BackupResult): string | undefined {
-  if (result.kind !== 'cluster') return undefined;
+  if (result.kind === 'one-log') {
+    if (!result.lacksSchedule) return undefined;
+    return `the backup is incomplete: it has the records of "${result.log}", but began before that log had a schedule, and cannot store one. Start another backup in an empty directory or prefix. To back up only the records, add --partial`;
+  }
   const { hidden } = result;
   const unseen = [...(hidden.logs ? ['logs'] : []), ...(hidden.groups ? ['consumer groups'] : [])];
   if (unseen.length === 0) return undefined;

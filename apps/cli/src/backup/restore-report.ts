@@ -3,6 +3,7 @@ import { missingInWords } from '@commitlog/backup/internal';
 import type { Result } from '../invocation.js';
 import { count, moment, range, some } from '../presentation/quantity.js';
 import { numeric, table } from '../presentation/table.js';
+import { countOfLogs, labelOfLog } from './log-names.js';
 
 interface Request {
   readonly sources: readonly string[];
@@ -27,7 +28,7 @@ export function restoreReport(
   const { log: _, ...ofDefault } = logs[0]!;
   const records = logs.reduce((sum, log) => sum + log.records, 0);
   const rows = logs.map((log) => [
-    ...[log.log, count(log.records), range(log.firstOffset, log.nextOffset - 1)],
+    ...[labelOfLog(log.log), count(log.records), range(log.firstOffset, log.nextOffset - 1)],
     ...[count(log.lastTerm), log.lastAppend],
   ]);
   const andGroups = groups.length === 0 ? '' : `, and ${some(groups.length, 'consumer group')},`;
@@ -43,7 +44,7 @@ export function restoreReport(
       ...{ source: sources[0], sources, dataDir, nodeId, archive, point: pointTime, ...ofDefault },
       ...{ logs, groups, missing, lost, catalogDamage },
     },
-    text: `restored ${some(records, 'record')} of ${some(logs.length, 'log')}${andGroups} to ${dataDir}
+    text: `restored ${some(records, 'record')} of ${countOfLogs(logs.map(({ log }) => log))}${andGroups} to ${dataDir}
 
 ${table(columns, rows, { rowsMax })}
 ${notes.join('')}  may be lost  ${possibleLoss(result, pointTime)}

@@ -15,6 +15,7 @@ interface LogRestoreOptions extends ConnectionOptions, PlaceOptions, PointOption
   readonly from: string;
   readonly as?: string;
   readonly cursors?: boolean;
+  readonly schedule?: boolean;
   readonly force?: boolean;
 }
 
@@ -30,6 +31,8 @@ export function logRestoreCommand(parent: Command, invocation: Invocation): void
       'restore the cursors and dead letters of its groups (default, except in the copy of an existing log)',
     )
     .option('--no-cursors', 'do not restore them')
+    .option('--schedule', 'restore its scheduled records and crons (default, except with --as)')
+    .option('--no-schedule', 'do not restore them')
     .option('--force', forceHelp);
   withConnection(withPlaceOptions(withPointOptions(command)))
     .addHelpText(
@@ -57,8 +60,8 @@ async function restore(name: string, options: LogRestoreOptions, invocation: Inv
       progress.end();
       world.err.write(`commitlog: warning: ${warning}\n`);
     };
-    const { as, cursors, force, allRecords, retention: retentionMs, allowExpiry: allowsExpiry } = options;
-    const wanted = { name, as, cursors, force, allRecords, atMs: options.at?.(world.clock.wallMs()) };
+    const { as, cursors, schedule, force, allRecords, retention: retentionMs, allowExpiry: allowsExpiry } = options;
+    const wanted = { name, as, cursors, schedule, force, allRecords, atMs: options.at?.(world.clock.wallMs()) };
     const restoring = restoreLog(place, client, {
       ...wanted,
       retentionMs,
@@ -79,12 +82,13 @@ function progressText(name: string, { doneOffsets, totalOffsets }: LogRestorePro
   return `restoring ${name}: ${count(doneOffsets)} of ${some(totalOffsets, 'offset')}, ${percent} %`;
 }
 
-function reportOf({ name, logs, groups, pointTimeMs }: RestoredLog): string {
+function reportOf({ name, logs, groups, hasSchedule, pointTimeMs }: RestoredLog): string {
   const { name: first, firstOffset, endOffset } = logs[0]!;
   const range = firstOffset === endOffset ? 'no records' : `the offsets ${firstOffset} to ${endOffset - 1}`;
   const lines = [`restored the log "${name}" with ${first === name ? range : some(logs.length, 'partition')}`];
   if (pointTimeMs !== undefined)
     lines.push(`It comes from the restore point of ${new Date(pointTimeMs).toISOString()}.`);
+  if (hasSchedule) lines.push('Its schedule is running again, and delivers overdue records at once.');
   if (groups.length > 0) lines.push(`These groups continue at their cursors in the backup: ${groups.join(', ')}`);
   return `${lines.join('\n')}\n`;
 }
