@@ -22,6 +22,7 @@ import { StreamUses, type StreamUsesComponents } from './requests/stream-uses.js
 import { LogLeaders } from './routing/log-leaders.js';
 import type { LogRouterComponents } from './routing/log-router.js';
 import { LogRouter } from './routing/log-router.js';
+import { ClosedTargets } from './schedules/closed-targets.js';
 import { ScheduleAdmission } from './schedules/schedule-admission.js';
 import { ScheduleLists } from './schedules/schedule-lists.js';
 import { Schedulers, type SchedulersComponents } from './schedules/schedulers.js';
@@ -66,10 +67,11 @@ export class Broker {
     this.#placements = new PlacementChecks({ ...routed, strayKeys: this.#strayKeys });
     const schedulers = new Schedulers({ ...components, openSession: (caller) => this.session(caller) });
     this.schedulers = schedulers;
-    const scheduleAdmission = new ScheduleAdmission({ ...components, schedulers });
+    const reader = new LogReader(routed);
+    const closedTargets = new ClosedTargets({ ...components, reader });
+    const scheduleAdmission = new ScheduleAdmission({ ...components, schedulers, closedTargets });
     const admission = new Admission({ ...routed, uses: this.#uses, placements: this.#placements, scheduleAdmission });
     const scheduler = new AppendScheduler(routed);
-    const reader = new LogReader(routed);
     this.#searchParts = { ...components, reader, strayKeys: this.#strayKeys };
     this.#markers = new LogMarkers({ ...routed, admission, scheduler });
     this.#parts = {
@@ -86,7 +88,7 @@ export class Broker {
       times: new TimeSearches({ ...routed, reader }),
       keys: new KeyLookups({ ...routed, reader }),
       strayKeys: this.#strayKeys,
-      requests: new LogRequests({ ...routed, admission, scheduler }),
+      requests: new LogRequests({ ...routed, admission, scheduleAdmission, scheduler }),
     };
   }
 

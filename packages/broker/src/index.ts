@@ -22,6 +22,7 @@ export {
   isPlaced,
   NodeLogs,
   partitionedNameOf,
+  scheduleObstacleOf,
   startOf,
 } from '@commitlog/catalog';
 export type { Marker } from '@commitlog/replicated-log';

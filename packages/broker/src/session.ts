@@ -1,6 +1,13 @@
 import { type ApiError, defaultLog, type logsV1, requireLogName } from '@commitlog/api';
 import type { RequestResult } from '@commitlog/replicated-log';
-import type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerRequest } from './calls/append-types.js';
+import type {
+  AppendCall,
+  Appended,
+  AppendOptions,
+  ForwardedRights,
+  ProducerAnswer,
+  ProducerRequest,
+} from './calls/append-types.js';
 import type { Call, Caller } from './calls/call.js';
 import type { FeedOptions, FeedPage } from './calls/feed-types.js';
 import { type Action, type LogName, locatingActions, namesIn, Permissions } from './calls/permissions.js';
@@ -22,19 +29,19 @@ import { LogAdministration } from './log-administration.js';
 import { LogRestores } from './log-restores.js';
 import { findBatch } from './reads/batch-search.js';
 import { PartitionedLookup } from './reads/partitioned-lookup.js';
+import { ScheduleRequests, type ScheduleRequestsComponents } from './requests/schedule-requests.js';
 import { SessionAppends, type SessionAppendsComponents } from './requests/session-appends.js';
 import { Streams, type StreamsComponents } from './requests/streams.js';
 import type { LogLeaders } from './routing/log-leaders.js';
 import { locateLogs } from './routing/log-locations.js';
 import { refusePartitioned } from './routing/missing-log.js';
 import { NameResolver } from './routing/name-resolver.js';
-import type { ScheduleLists } from './schedules/schedule-lists.js';
 
 /** The parts of the broker, which all sessions share. */
 export type SessionComponents = SessionAppendsComponents &
-  StreamsComponents & {
+  StreamsComponents &
+  ScheduleRequestsComponents & {
     readonly leaders: LogLeaders;
-    readonly scheduleLists: Pick<ScheduleLists, 'page'>;
     readonly followed: { partitions: number };
     readonly keys: { find(logs: readonly string[], lookup: KeyLookup, caller: Caller): Promise<FoundKey | undefined> };
     readonly strayKeys: { find(log: string, search: StrayKeySearch, caller: Caller): Promise<FoundStrayKeys> };
@@ -79,6 +86,11 @@ export class Session {
   /** Logs for clients that keep no state between requests, and name their producers themselves. */
   get streams(): Streams {
     return new Streams(this.#caller, this.permissions, this.#with);
+  }
+
+  /** Sets, cancels and lists the entries of schedules, for the same kind of client. */
+  get schedules(): ScheduleRequests {
+    return new ScheduleRequests(this.#caller, this.#with);
   }
 
   /** Checks a permission again, for a long read. @throws ApiError `PERMISSION_DENIED` */
@@ -158,9 +170,9 @@ export class Session {
   }
 
   /** Makes one attempt at a request that another node has encoded in `streams.append`. */
-  async appendRequest({ log, logId: id }: Call, batch: Buffer): Promise<RequestResult> {
+  async appendRequest({ log, logId: id }: Call, batch: Buffer, rights?: ForwardedRights): Promise<RequestResult> {
     const name = this.permissions.require('produce', log);
-    return await this.#with.requests.appendOnce({ name, id }, batch, this.#caller);
+    return await this.#with.requests.appendOnce({ name, id }, batch, this.#caller, rights);
   }
 
   /** The bounds of a log, as its leader confirms them. Waits while a leader is elected. */
@@ -244,7 +256,7 @@ export class Session {
    * To change a schedule, append to the log that `scheduleNameOf` names.
    */
   listSchedules(request: logsV1.ListSchedulesRequest): Promise<logsV1.ListSchedulesResponse> {
-    return this.#with.scheduleLists.page(request, this.#caller, this.permissions);
+    return this.#with.scheduleLists.page(request, this.#caller);
   }
 
   /** Searches a partition for keys whose hash selects another one, so that they can be deleted. */

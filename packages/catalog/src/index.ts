@@ -14,6 +14,7 @@ export { logsMax } from './logs/log-count.js';
 export { copyAdvice, defaultSettings } from './logs/log-settings.js';
 export { searchNames } from './logs/name-search.js';
 export { partitionNames } from './logs/partitions.js';
+export { scheduleObstacleOf } from './logs/schedule-logs.js';
 export { RestoredReplicas } from './offline/restored-replicas.js';
 export { logsIn } from './offline/stored-logs.js';
 export { keyPlacementOf, refusesMisplacedKeys, withKeyFence } from './partitioned/key-placement.js';

@@ -71,12 +71,8 @@ export async function locatePartitions<Partition extends Indexed>(
   return await Promise.all(located);
 }
 
-async function idOf(
-  log: string,
-  need: Need,
-  { names, permissions }: KafkaClient['session'],
-): Promise<string | undefined> {
-  if (need === 'produce') return (await names.find(permissions.require(need, log), 'confirmed'))?.id;
+async function idOf(log: string, need: Need, { names }: KafkaClient['session']): Promise<string | undefined> {
+  if (need === 'produce') return (await names.find(await names.requireProducer(log), 'confirmed'))?.id;
   return await (need === 'consume' ? names.readableIdOf(log) : names.describableIdOf(log));
 }
 

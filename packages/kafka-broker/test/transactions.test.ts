@@ -64,6 +64,7 @@ function nodeWith({ denied = [] as string[] } = {}) {
   const caller = { ...anyCaller, principal: { kind: 'client', subject: 'alice' } as const, mayUse };
   const { permissions } = brokerWith({}).session(caller);
   const resolver = {
+    requireProducer: async (log: string) => permissions.require('produce', log),
     find: async (log: string) => ({ id: `id of ${log}` }),
     readableIdOf: async (log: string) => `id of ${permissions.require('consume', log)}`,
     describableIdOf: async (log: string) => `id of ${log}`,

@@ -50,14 +50,14 @@ async function answerAll<Request, Response>(
 }
 
 async function answerAppend(
-  { number, log, logId, batch: bytes, timesForwarded }: requestsV1.AppendRequest,
+  { number, log, logId, batch: bytes, timesForwarded, mayChangeCrons }: requestsV1.AppendRequest,
   context: CallContext,
   broker: Pick<Broker, 'session'>,
 ): Promise<requestsV1.AppendResponse> {
   // Nothing else uses the memory of the message.
   const batch = bufferOf(bytes);
   const session = broker.session(checkedElsewhere({ ...context, timesForwarded }, log));
-  const outcome = await session.appendRequest({ log, logId }, batch).then(
+  const outcome = await session.appendRequest({ log, logId }, batch, { mayChangeCrons }).then(
     (value) => ({ $case: 'result', value }) as const,
     (error: unknown) => ({ $case: 'error', value: toStatus(asApiError(error)) }) as const,
   );

@@ -14,7 +14,13 @@ export interface MarkedLog {
   readonly id: string;
 }
 
-export interface AppendOptions {
+/** What the first node has found out about its client. It counts only in a forwarded call. */
+export interface ForwardedRights {
+  /** For a schedule log: the client has `admin` for the target. */
+  readonly mayChangeCrons?: boolean | undefined;
+}
+
+export interface AppendOptions extends ForwardedRights {
   /** The offset that the first record must get. If the log ends elsewhere, nothing is appended. */
   readonly expectedOffset?: number | undefined;
   /** The consumer group that owns the batch's producer. Default: the caller owns it. */
@@ -36,8 +42,6 @@ export interface AppendOptions {
   readonly needsPrevious?: boolean | undefined;
   /** Also appends keys that have left this partition, for clients that cannot choose another. */
   readonly allowsMovedKeys?: boolean | undefined;
-  /** Only from another node, for a schedule log: its client has `admin`. */
-  readonly mayChangeCrons?: boolean | undefined;
 }
 
 /** Where a batch is, once a quorum has synced it. */

@@ -1,4 +1,4 @@
-import { ApiError, partitionName, requireLogName, type Security } from '@commitlog/api';
+import { ApiError, partitionName, requireLogName, type Security, scheduleTargetOf } from '@commitlog/api';
 import { groupRuleName, subjectOf } from '@commitlog/auth/server';
 import type { Catalog, CatalogLog } from '@commitlog/catalog';
 import { partitionNames } from '@commitlog/catalog';
@@ -76,7 +76,10 @@ export class Permissions {
   require(action: Action, name: string): string {
     const log = requireLogName(name);
     if (this.#caller.mayUse(log, [action], true)) return log;
-    throw this.denied(`not ${action} on log "${log}"`, { action, log });
+    // No rule names a schedule log, so its name would not tell what to allow.
+    const target = scheduleTargetOf(log);
+    const what = target === undefined ? `log "${log}"` : `log "${target}", whose permissions its schedule has`;
+    throw this.denied(`not ${action} on ${what}`, { action, log });
   }
 
   /** As {@link require}, for a log or all its partitions. */

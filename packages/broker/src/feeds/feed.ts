@@ -19,6 +19,7 @@ import type { StreamUses } from '../requests/stream-uses.js';
 import { missingLog } from '../routing/missing-log.js';
 import type { Freshness, NameResolver } from '../routing/name-resolver.js';
 import type { Logs } from '../routing/routes.js';
+import { requireOnTarget } from '../routing/schedule-targets.js';
 import { formatPosition, type Place, parsePosition, placeAt } from './feed-position.js';
 import { PageBuffer } from './page-buffer.js';
 import { PartitionFeed } from './partition-feed.js';
@@ -183,6 +184,7 @@ class Feed {
     const { catalog } = this.#with.logs;
     const named = await names.find(this.#name, freshness);
     permissions.requireAll('consume', named ?? { name: this.#name });
+    await requireOnTarget('consume', this.#name, permissions, catalog);
     const logs: CatalogLog[] = [];
     for (const name of named?.logs ?? [this.#name]) {
       const entry = named && (await names.entryOf(name, named.partitioned));

@@ -14,7 +14,11 @@ export interface ForwardedAppend {
 }
 
 export type ForwardedBatch = ForwardedAppend & { readonly batch: Buffer; readonly options?: AppendOptions };
-export type ForwardedRequest = ForwardedAppend & { readonly batch: Buffer; readonly timesForwarded: number };
+export type ForwardedRequest = ForwardedAppend & {
+  readonly batch: Buffer;
+  readonly timesForwarded: number;
+  readonly mayChangeCrons?: boolean | undefined;
+};
 export type ForwardedMarker = ForwardedAppend & {
   readonly logId: string;
   readonly marker: Marker;
@@ -59,8 +63,8 @@ export function requestWire({
   return {
     stream,
     release,
-    write: (number, { log, logId, batch, timesForwarded }) =>
-      stream.write({ number, log, logId, batch, timesForwarded }),
+    write: (number, { log, logId, batch, timesForwarded, mayChangeCrons }) =>
+      stream.write({ number, log, logId, batch, timesForwarded, mayChangeCrons }),
     async receive(onOutcome) {
       for await (const { number, outcome } of stream) {
         if (outcome?.$case === 'result') onOutcome(number, { answer: outcome.value as RequestResult });

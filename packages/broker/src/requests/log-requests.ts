@@ -1,4 +1,4 @@
-import { ApiError } from '@commitlog/api';
+import { ApiError, scheduleTargetOf } from '@commitlog/api';
 import { subjectOf } from '@commitlog/auth/server';
 import type { Forwarding } from '@commitlog/cluster';
 import { ofThisNode } from '@commitlog/cluster';
@@ -7,12 +7,13 @@ import { encodeRequest, type LogRequest, type RequestProducer, type RequestResul
 import { type Clock, hasErrorCode, type Random } from '@commitlog/runtime';
 import { type AppendPolicy, policies } from '../append/policy.js';
 import type { AppendScheduler } from '../append/scheduler.js';
-import type { WaitReason } from '../calls/append-types.js';
+import type { ForwardedRights, WaitReason } from '../calls/append-types.js';
 import type { Caller } from '../calls/call.js';
 import { toApiError, withApiErrors } from '../routing/errors.js';
 import type { LogRouter } from '../routing/log-router.js';
 import { withDeadline } from '../routing/repeat.js';
 import type { Appender, LocalAppender } from '../routing/routes.js';
+import type { ScheduleAdmission, ScheduleTerms } from '../schedules/schedule-admission.js';
 import type { Admission } from './admission.js';
 import { type ForwardedRequest, requestWire } from './append-wires.js';
 import { Forwarder, type ForwardingStream } from './forwarder.js';
@@ -25,6 +26,7 @@ export interface LogRequestsComponents {
   readonly clock: Clock;
   readonly router: LogRouter;
   readonly admission: Admission;
+  readonly scheduleAdmission: Pick<ScheduleAdmission, 'termsOf'>;
   readonly forwarding: Pick<Forwarding, 'open'>;
   readonly random: Random;
 }
@@ -93,8 +95,8 @@ export class LogRequests {
    *
    * @param batch owned by the log from now on
    */
-  appendOnce(log: RequestedLog, batch: Buffer, caller: Caller): Promise<RequestResult> {
-    return this.#submit({ log, batch, caller, policy: policies.forwardedRequest });
+  appendOnce(log: RequestedLog, batch: Buffer, caller: Caller, rights?: ForwardedRights): Promise<RequestResult> {
+    return this.#submit({ log, batch, caller, rights, policy: policies.forwardedRequest });
   }
 
   /**
@@ -117,8 +119,7 @@ export class LogRequests {
   }
 
   #submit(init: RequestAppendInit): Promise<RequestResult> {
-    const { scheduler, admission } = this.#with;
-    return scheduler.client().submit(new RequestAppend(init, admission, this.#forwarder));
+    return this.#with.scheduler.client().submit(new RequestAppend(init, this.#with, this.#forwarder));
   }
 }
 
@@ -130,6 +131,7 @@ interface RequestAppendInit {
   /** Whether its producer is one of this node. */
   readonly hasOwnProducer?: boolean;
   readonly leader?: LocalLeader | undefined;
+  readonly rights?: ForwardedRights | undefined;
 }
 
 /** How an HTTP request reaches a replica or another node. */
@@ -138,18 +140,27 @@ class RequestAppend extends RoutedAppend<RequestResult> {
   readonly bytes: number;
   readonly #init: RequestAppendInit;
   readonly #forwarder: Forwarder<ForwardedRequest, RequestResult>;
+  readonly #scheduleAdmission: LogRequestsComponents['scheduleAdmission'];
+  /** Only for a request to a schedule log, after its search. */
+  #scheduleTerms: ScheduleTerms | undefined;
   #wasSent = false;
 
-  constructor(init: RequestAppendInit, admission: Admission, forwarder: Forwarder<ForwardedRequest, RequestResult>) {
+  constructor(
+    init: RequestAppendInit,
+    { admission, scheduleAdmission }: Pick<LogRequestsComponents, 'admission' | 'scheduleAdmission'>,
+    forwarder: Forwarder<ForwardedRequest, RequestResult>,
+  ) {
     super(init.log.name, { logId: init.log.id }, init.caller, admission);
     this.policy = init.policy;
     this.bytes = init.batch.length;
     this.#init = init;
     this.#forwarder = forwarder;
+    this.#scheduleAdmission = scheduleAdmission;
   }
 
   override known(): Appender | undefined {
     const { leader } = this.#init;
+    if (scheduleTargetOf(this.log) !== undefined) return undefined;
     if (leader === undefined) return super.known();
     // Only a search finds out whether a fence has ended.
     return this.#wasSent || this.admission.fenceOf(leader) !== undefined ? undefined : leader;
@@ -161,7 +172,10 @@ class RequestAppend extends RoutedAppend<RequestResult> {
     if ((await this.#init.leader?.isNamed) === false) {
       throw new ApiError('LOG_NOT_FOUND', `there is no log "${log}" any more`, { metadata: { log } });
     }
-    return await super.search(onWait);
+    const appender = await super.search(onWait);
+    if (scheduleTargetOf(log) !== undefined)
+      this.#scheduleTerms = await this.#scheduleAdmission.termsOf(log, appender, this.caller, this.#init.rights ?? {});
+    return appender;
   }
 
   override streamTo(node: string): ForwardingStream | undefined {
@@ -183,12 +197,20 @@ class RequestAppend extends RoutedAppend<RequestResult> {
   #sendTo(appender: Appender, batch: Buffer): Promise<RequestResult> {
     const { log, caller } = this;
     const { signal, timesForwarded } = caller;
+    const scheduleTerms = this.#scheduleTerms;
     if (appender.replica === undefined) {
-      const request = { log, logId: this.wanted.logId, batch, isRepeatable: true, timesForwarded: timesForwarded + 1 };
+      const request = {
+        log,
+        logId: this.wanted.logId,
+        batch,
+        isRepeatable: true,
+        timesForwarded: timesForwarded + 1,
+        mayChangeCrons: scheduleTerms?.mayChangeCrons,
+      };
       return this.#forwarder.passOn(appender, request, caller, signal);
     }
     const { replica, expectedMetadata } = appender;
-    return this.admission.admit(appender, batch, { isRequest: true }, (refusalIfNew) =>
+    return this.admission.admit(appender, batch, { isRequest: true, scheduleTerms }, (refusalIfNew) =>
       withApiErrors(replica.appendRequest(batch, { expectedMetadata, refusalIfNew, signal })),
     );
   }

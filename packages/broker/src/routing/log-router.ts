@@ -15,7 +15,7 @@ import { LogPeer } from './log-peer.js';
 import { missingLog } from './missing-log.js';
 import { NameWatch } from './name-watch.js';
 import type { Answers, Appender, LocalAppender, LocatedLog, Logs, Target, WantedLog } from './routes.js';
-import { createSchedule, findTarget } from './schedule-targets.js';
+import { createSchedule, requireOnTarget } from './schedule-targets.js';
 
 export interface LogRouterComponents {
   /** The id of this node. */
@@ -325,8 +325,7 @@ export class LogRouter {
   async #requireTargetReader(name: string, caller: Caller): Promise<void> {
     const permissions = new Permissions(caller);
     if (caller.timesForwarded > 0 || caller.principal.kind === 'node' || !permissions.may('consume', name)) return;
-    const targetName = scheduleTargetOf(name)!;
-    permissions.requireAll('consume', (await findTarget(targetName, this.#with.logs.catalog)) ?? { name: targetName });
+    await requireOnTarget('consume', name, permissions, this.#with.logs.catalog);
   }
 
   async #call<T>(peer: LogPeer, call: Answers<T>['there']): Promise<T> {

@@ -3,7 +3,7 @@ import { partitionedNameOf } from '@commitlog/catalog';
 import { withCatalog } from '../calls/catalog-errors.js';
 import { traitsOf } from '../calls/log-traits.js';
 import { type LogName, namesIn, type Permissions } from '../calls/permissions.js';
-import { createSchedule } from './schedule-targets.js';
+import { createSchedule, requireOnTarget } from './schedule-targets.js';
 
 /** What a name stands for: the partitions of a partitioned log, or one log. */
 export interface NamedLogs extends LogName {
@@ -92,6 +92,17 @@ export class NameResolver {
   async entryOf(log: string, of?: PartitionedLog): Promise<CatalogEntry | undefined> {
     const entry = this.#permissions.may('any', log) ? await withCatalog(() => this.#catalog.find(log)) : undefined;
     return of === undefined || entry?.log.partition?.of === of.id ? entry : undefined;
+  }
+
+  /**
+   * Checks that the caller may add a log to a transaction, which then holds back its readers.
+   *
+   * @returns the name of the log
+   */
+  async requireProducer(log: string): Promise<string> {
+    const name = this.#permissions.require('produce', log);
+    await requireOnTarget('produce', name, this.#permissions, this.#catalog);
+    return name;
   }
 
   /** The id of a log whose records the caller may read, for a cursor in it. Audits a denial. */

@@ -1,7 +1,9 @@
-import { scheduleNameOf, scheduleTargetOf } from '@commitlog/api';
+import { ApiError, scheduleNameOf, scheduleTargetOf } from '@commitlog/api';
 import type { Catalog, CatalogEntry, CatalogLog, PartitionedLog } from '@commitlog/catalog';
+import type { Caller } from '../calls/call.js';
 import { withCatalog } from '../calls/catalog-errors.js';
-import type { Permissions } from '../calls/permissions.js';
+import { Permissions } from '../calls/permissions.js';
+import { missingLog } from './missing-log.js';
 
 /* A policy cannot tell whether the target of a schedule log has partitions. The catalog can. */
 
@@ -12,6 +14,46 @@ export async function findTarget(name: string, catalog: Catalog): Promise<Schedu
   const find = async (isCurrent: boolean): Promise<ScheduleTarget | undefined> =>
     (await catalog.find(name, { isCurrent }))?.log ?? (await catalog.partitioned.find(name));
   return await withCatalog(async () => (await find(false)) ?? (await find(true)));
+}
+
+/**
+ * Completes the policy's check for the name of a schedule log. Any other name passes.
+ *
+ * @throws ApiError `PERMISSION_DENIED`
+ */
+export async function requireOnTarget(
+  action: 'produce' | 'consume',
+  log: string,
+  permissions: Permissions,
+  catalog: Catalog,
+): Promise<void> {
+  const name = scheduleTargetOf(log);
+  if (name !== undefined) permissions.requireAll(action, (await findTarget(name, catalog)) ?? { name });
+}
+
+/**
+ * The target with a name, if the caller has a permission for it or for all its partitions.
+ *
+ * @throws ApiError `PERMISSION_DENIED`, which does not tell whether it exists; `LOG_NOT_FOUND`;
+ *   `INVALID_LOG_NAME` for the name of a schedule log
+ */
+export async function requireTarget(
+  action: 'produce' | 'consume',
+  name: string,
+  caller: Caller,
+  catalog: Catalog,
+): Promise<ScheduleTarget> {
+  const meant = scheduleTargetOf(name);
+  if (meant !== undefined) {
+    const message = `expected the name of a log, got that of a schedule: write "${meant}"`;
+    throw new ApiError('INVALID_LOG_NAME', message, { metadata: { field: 'log' } });
+  }
+  const permissions = new Permissions(caller);
+  if (!permissions.may(action, scheduleNameOf(name))) permissions.require(action, name);
+  const target = await findTarget(name, catalog);
+  if (target === undefined) throw await withCatalog(() => missingLog(name, caller, catalog));
+  permissions.requireAll(action, target);
+  return target;
 }
 
 /**

@@ -4,16 +4,18 @@ import type { CatalogLog } from '@commitlog/catalog';
 import type { RecordView } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import { type Change, requireChange, type Scheduler, scheduleLimits } from '@commitlog/schedules';
-import type { AppendOptions } from '../calls/append-types.js';
+import type { ForwardedRights } from '../calls/append-types.js';
 import type { Caller } from '../calls/call.js';
 import { Permissions } from '../calls/permissions.js';
 import type { Appender, Logs } from '../routing/routes.js';
 import { findTarget } from '../routing/schedule-targets.js';
+import type { ClosedTargets } from './closed-targets.js';
 import { schedulerSubject } from './scheduler-logs.js';
 import type { Schedulers } from './schedulers.js';
 
 export interface ScheduleAdmissionComponents {
-  readonly logs: Pick<Logs, 'catalog' | 'replicas'>;
+  readonly logs: Pick<Logs, 'catalog'>;
+  readonly closedTargets: Pick<ClosedTargets, 'has'>;
   readonly schedulers: Pick<Schedulers, 'loaded' | 'of' | 'pending'>;
   readonly clock: Clock;
 }
@@ -24,6 +26,8 @@ export type ScheduleTerms =
   | {
       readonly isScheduler: false;
       readonly mayChangeCrons: boolean;
+      /** Only the leader finds that out. */
+      readonly isClosed: boolean;
       /** The name and the content type of the target. */
       readonly rules: Pick<CatalogLog, 'name' | 'stream'>;
     };
@@ -48,20 +52,30 @@ export class ScheduleAdmission {
    *
    * @throws ApiError `PERMISSION_DENIED`, `LOG_NOT_FOUND`; `NO_LEADER` while it is still loading
    */
-  async termsOf(log: string, appender: Appender, caller: Caller, options: AppendOptions): Promise<ScheduleTerms> {
-    const { logs, schedulers } = this.#with;
+  async termsOf(log: string, appender: Appender, caller: Caller, rights: ForwardedRights): Promise<ScheduleTerms> {
+    const { logs, schedulers, closedTargets } = this.#with;
     if (subjectOf(caller.principal) === schedulerSubject) return { isScheduler: true };
     const name = scheduleTargetOf(log)!;
     const target = await findTarget(name, logs.catalog);
     if (target === undefined)
       throw new ApiError('LOG_NOT_FOUND', `there is no log "${name}"`, { metadata: { log: name } });
     const permissions = new Permissions(caller);
-    permissions.requireAll('produce', target);
-    const mayChangeCrons =
-      caller.timesForwarded > 0 ? options.mayChangeCrons === true : permissions.may('admin', target);
-    if (appender.replica?.member.isLeader) await schedulers.loaded(appender.log, caller.signal);
+    // Only the first node knows the token of the client.
+    const isFirst = caller.timesForwarded === 0;
+    if (isFirst) permissions.requireAll('produce', target);
+    const mayChangeCrons = isFirst ? permissions.may('admin', target) : rights.mayChangeCrons === true;
+    let isClosed = false;
+    if (appender.replica?.member.isLeader) {
+      await schedulers.loaded(appender.log, caller.signal);
+      isClosed = !('count' in target) && (await closedTargets.has(target));
+    }
     const contentType = 'count' in target ? target.contentType : target.stream?.contentType;
-    return { isScheduler: false, mayChangeCrons, rules: { name, ...(contentType && { stream: { contentType } }) } };
+    return {
+      isScheduler: false,
+      mayChangeCrons,
+      isClosed,
+      rules: { name, ...(contentType && { stream: { contentType } }) },
+    };
   }
 
   /**
@@ -76,7 +90,7 @@ export class ScheduleAdmission {
     const scheduler = this.#with.schedulers.of(log);
     if (scheduler === undefined)
       return new ApiError('NO_LEADER', `this node does not run "${log.name}" yet: try again`);
-    const refusalOf = this.#rulesFor(log, scheduler, terms);
+    const refusalOf = this.#rulesFor(scheduler, terms);
     let [first, count] = [0, 0];
     let refusal: Refusal | undefined;
     for (const record of records) {
@@ -86,15 +100,16 @@ export class ScheduleAdmission {
       if (found === undefined) first += 1;
       else count += 1;
     }
-    return refusal && new ApiError(refusal.code, refusal.message, { metadata: { problem: 'records', first, count } });
+    return (
+      refusal &&
+      new ApiError(refusal.code, refusal.message, { metadata: { field: 'batch', problem: 'records', first, count } })
+    );
   }
 
-  #rulesFor(log: CatalogLog, { schedule }: Scheduler, terms: ClientTerms): (record: RecordView) => Refusal | undefined {
-    const { logs, schedulers, clock } = this.#with;
+  #rulesFor({ schedule }: Scheduler, terms: ClientTerms): (record: RecordView) => Refusal | undefined {
+    const { schedulers, clock } = this.#with;
     const { name } = terms.rules;
     const nowMs = clock.wallMs();
-    // A node without a replica of the target cannot tell. The entry then stays, with the problem.
-    const isClosed = logs.replicas.openReplicaOf({ id: log.scheduleOf! })?.isClosed === true;
     let room = scheduleLimits.entriesPerNode - schedulers.pending;
     return (record) => {
       let change: Change;
@@ -111,7 +126,7 @@ export class ScheduleAdmission {
         return { code: 'PERMISSION_DENIED', message };
       }
       if (change.kind === 'cancel') return undefined;
-      if (isClosed)
+      if (terms.isClosed)
         return { code: 'LOG_CLOSED', message: `the log "${name}" is closed, so nothing can be scheduled in it` };
       if (known !== undefined || --room >= 0) return undefined;
       const message = `the node that runs the schedule of "${name}" has ${scheduleLimits.entriesPerNode} pending entries, which is the limit: cancel some, or wait until they are delivered`;

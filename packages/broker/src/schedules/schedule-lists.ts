@@ -5,13 +5,11 @@ import { type Clock, withTimeout } from '@commitlog/runtime';
 import type { ListedEntry, ListOptions } from '@commitlog/schedules';
 import type { Caller } from '../calls/call.js';
 import { withCatalog } from '../calls/catalog-errors.js';
-import type { Permissions } from '../calls/permissions.js';
 import { blockingOf } from '../reads/stable-end.js';
 import { toApiError } from '../routing/errors.js';
 import type { LogRouter } from '../routing/log-router.js';
-import { missingLog } from '../routing/missing-log.js';
 import type { Logs } from '../routing/routes.js';
-import { findTarget } from '../routing/schedule-targets.js';
+import { requireTarget } from '../routing/schedule-targets.js';
 import type { Schedulers } from './schedulers.js';
 
 export interface ScheduleListsComponents {
@@ -36,17 +34,13 @@ export class ScheduleLists {
     this.#with = components;
   }
 
-  async page(request: logsV1.ListSchedulesRequest, caller: Caller, permissions: Permissions): Promise<Page> {
+  async page(request: logsV1.ListSchedulesRequest, caller: Caller): Promise<Page> {
     const { logs, router } = this.#with;
     const name = requireLogName(request.name);
     const options = optionsOf(request);
     const log = scheduleNameOf(name);
-    // Before the lookup, so that a denial does not tell whether the log exists.
-    if (!permissions.may('consume', log)) permissions.require('consume', name);
+    await requireTarget('consume', name, caller, logs.catalog);
     const schedule = await withCatalog(() => logs.catalog.find(log, { isCurrent: true }));
-    const target = await findTarget(name, logs.catalog);
-    permissions.requireAll('consume', target ?? { name });
-    if (target === undefined) throw await withCatalog(() => missingLog(name, caller, logs.catalog));
     if (schedule === undefined) return emptyPage;
     return await router.lead(log, caller, {
       logId: schedule.log.id,

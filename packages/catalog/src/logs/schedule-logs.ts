@@ -104,14 +104,21 @@ export function requireSchedules(features: Features | undefined): void {
   throw new CatalogError('needs-upgrade', `schedules need a cluster whose upgrade is final: ${upgradeAdvice}`);
 }
 
+type Candidate = Pick<CatalogLog, 'name' | 'partition' | 'deadLettersOf' | 'scheduleOf' | 'stream'>;
+
 /** @throws CatalogError `invalid` */
-export function requireSchedulable(log: Pick<CatalogLog, 'name' | 'partition' | 'deadLettersOf' | 'stream'>): void {
-  const refusal = (why: string): CatalogError =>
-    new CatalogError('invalid', `"${log.name}" cannot have a schedule, because ${why}`, { field: 'log' });
+export function requireSchedulable(log: Candidate): void {
+  const why = scheduleObstacleOf(log);
+  if (why !== undefined)
+    throw new CatalogError('invalid', `"${log.name}" cannot have a schedule, because ${why}`, { field: 'log' });
+}
+
+/** Why a log cannot have a schedule; `undefined` if it can. */
+export function scheduleObstacleOf(log: Candidate): string | undefined {
   const whole = partitionedNameOf(log);
-  if (whole !== undefined) throw refusal(`it is only one partition: schedule the record in "${whole}"`);
-  if (log.deadLettersOf !== undefined) throw refusal('it has the dead letters of another log');
-  if ((log.stream?.ttlSeconds ?? log.stream?.expiresAtMs) !== undefined) {
-    throw refusal('it expires, and its entries would be lost with it');
-  }
+  if (whole !== undefined) return `it is only one partition: schedule the record in "${whole}"`;
+  if (log.deadLettersOf !== undefined) return 'it has the dead letters of another log';
+  if (log.scheduleOf !== undefined) return 'it is the schedule of another log';
+  const expires = (log.stream?.ttlSeconds ?? log.stream?.expiresAtMs) !== undefined;
+  return expires ? 'it expires, and its entries would be lost with it' : undefined;
 }

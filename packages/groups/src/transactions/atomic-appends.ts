@@ -137,7 +137,7 @@ export class AtomicAppends {
     const pace = new Pace({ clock: this.#with.clock });
     for (const { log, logId, batch, expectedOffset } of appends) {
       if (!pace.tryNext()) await pace.next();
-      const name = session.permissions.require('produce', log);
+      const name = await session.names.requireProducer(log);
       const id = logId ?? (await session.names.ownerOf(name, 'confirmed'))?.id;
       if (id === undefined)
         throw new ApiError('LOG_NOT_FOUND', `there is no log "${name}"`, { metadata: { log: name } });

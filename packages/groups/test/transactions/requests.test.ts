@@ -55,7 +55,7 @@ it('refuses an attempt that arrives after a later one', async () => {
 function copyOfFirst({ test, id }: Awaited<ReturnType<typeof withId>>, refusal?: ApiError): Promise<unknown> {
   const session = {
     ...{ locate: async () => [refusal], close() {} },
-    ...{ permissions: { require: () => 'a' }, names: { ownerOf: async () => test.a } },
+    names: { requireProducer: async () => 'a', ownerOf: async () => test.a },
   } as unknown as Session;
   const broker = { session: () => session };
   const { clock } = test.groups.system;

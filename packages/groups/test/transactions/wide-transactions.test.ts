@@ -15,8 +15,7 @@ const logs = Array.from({ length: 200 }, (_, at) => ({ name: `log-${at}`, id: `i
 function transact(append: (log: string) => void): Promise<unknown> {
   const session = {
     ...{ locate: async () => [], close() {} },
-    permissions: { require: (_: string, log: string) => log },
-    names: { ownerOf: async (name: string) => ({ id: name }) },
+    names: { requireProducer: async (log: string) => log, ownerOf: async (name: string) => ({ id: name }) },
     async append({ log }: { readonly log: string }) {
       append(log);
       return { baseOffset: 0, term: 1, appendTime: 0 };

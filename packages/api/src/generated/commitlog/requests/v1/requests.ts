@@ -14,7 +14,11 @@ export interface AppendRequest {
   /** How often the request was passed on. */
   timesForwarded: number;
   /** The id of the log. If another log has the name, the request fails with LOG_NOT_FOUND. */
-  logId?: string | undefined;
+  logId?:
+    | string
+    | undefined;
+  /** Only for a schedule log: the client has `admin` for its target. */
+  mayChangeCrons?: boolean | undefined;
 }
 
 export interface AppendResponse {
@@ -147,7 +151,14 @@ export interface MarkResponse {
 }
 
 function createBaseAppendRequest(): AppendRequest {
-  return { number: 0, log: "", batch: new Uint8Array(0), timesForwarded: 0, logId: undefined };
+  return {
+    number: 0,
+    log: "",
+    batch: new Uint8Array(0),
+    timesForwarded: 0,
+    logId: undefined,
+    mayChangeCrons: undefined,
+  };
 }
 
 export const AppendRequest: MessageFns<AppendRequest> = {
@@ -166,6 +177,9 @@ export const AppendRequest: MessageFns<AppendRequest> = {
     }
     if (message.logId !== undefined) {
       writer.uint32(42).string(message.logId);
+    }
+    if (message.mayChangeCrons !== undefined) {
+      writer.uint32(48).bool(message.mayChangeCrons);
     }
     return writer;
   },
@@ -223,6 +237,14 @@ export const AppendRequest: MessageFns<AppendRequest> = {
             message.logId = reader.string();
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.mayChangeCrons = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -245,6 +267,7 @@ export const AppendRequest: MessageFns<AppendRequest> = {
     message.batch = object.batch ?? new Uint8Array(0);
     message.timesForwarded = object.timesForwarded ?? 0;
     message.logId = object.logId ?? undefined;
+    message.mayChangeCrons = object.mayChangeCrons ?? undefined;
     return message;
   },
 };
