@@ -30,6 +30,7 @@ import type { Configuration } from './configuration/settings.js';
 import { adminConnectionsMax, type DescriptorShares, descriptorSharesOf, ListenerLimits } from './connection-limits.js';
 import { consoleRoutes } from './console/routes.js';
 import { clusterRecords } from './http/cluster-records.js';
+import { clusterSchedules } from './http/cluster-schedules.js';
 import { HttpGateway } from './http/http-gateway.js';
 import type { KafkaListener } from './kafka/listener.js';
 import type { KafkaSockets } from './kafka/sockets.js';
@@ -390,7 +391,8 @@ export class Agent {
     const access = new HttpAccess(configuration, { ...this.#security!, clock });
     this.#http = await HttpGateway.start(configuration, {
       ...{ ...this.#with, store: node.streams, tls: this.#security!.tls },
-      records: clusterRecords(node.broker, this.#with.clock),
+      records: clusterRecords(node.broker, clock),
+      schedules: clusterSchedules(node.broker, clock),
       throttle: (action, caller) =>
         node.broker.throttle(
           action === 'produce' ? 'httpAppend' : 'httpRead',

@@ -1,6 +1,7 @@
 import { type Clock, Pace } from '@commitlog/runtime';
 import type { FastifyReply } from 'fastify';
 import type { Authorize, Visit, Visitor } from './access.js';
+import { StreamError } from './errors.js';
 import { HttpError } from './http-error.js';
 import { onRequestEnd } from './request-end.js';
 import type { Caller } from './stream-store.js';
@@ -18,6 +19,13 @@ export interface Admitted {
  * is not reported as a failure of the server.
  */
 export const clientGone: HttpError = new HttpError(400, 'the client has closed the connection');
+
+/** The response to the error of a store that checks the permissions itself. */
+export function storeRefusalOf(error: unknown, gone: AbortSignal): unknown {
+  if (gone.aborted) return clientGone;
+  const isDenied = error instanceof StreamError && error.code === 'forbidden';
+  return isDenied ? new HttpError(401, error.message, { 'www-authenticate': 'Bearer' }) : error;
+}
 
 /** Number of reads that begin in one turn of the event loop. Each takes up to a millisecond. */
 const readsPerTurn = 32;

@@ -7,6 +7,7 @@
  * - `exists`: a stream with other settings has the name, or a deleted one that forks still read.
  * - `source-not-found`, `source-deleted`: the stream to fork.
  * - `content-type`: a fork must have the type of its source.
+ * - `closed`: a record cannot be scheduled in a closed stream.
  * - `invalid`: a name, offset or setting is invalid; the message says which.
  * - `forbidden`: the store has an access rule of its own, which denies the request.
  * - `too-large`: a record, or the whole request.
@@ -20,6 +21,7 @@ export type StreamErrorCode =
   | 'source-not-found'
   | 'source-deleted'
   | 'content-type'
+  | 'closed'
   | 'invalid'
   | 'forbidden'
   | 'too-large'

@@ -13,8 +13,10 @@ import { HttpError, httpErrorOf, retryAfter } from './http-error.js';
 import { refusedSuffix } from './offset.js';
 import { runPipelinedInOrder } from './pipelining.js';
 import { RecordRoutes } from './record-routes.js';
+import { RequestBodies } from './request-bodies.js';
 import { endedRequest, onRequestEnd } from './request-end.js';
-import { eventsPath, lastEventIdOf, streamPaths, valuesPath } from './requests.js';
+import { eventsPath, lastEventIdOf, schedulesPath, streamPaths, valuesPath } from './requests.js';
+import { ScheduleRoutes } from './schedule-routes.js';
 import type { Gateway, GatewayComponents, GatewaySettings } from './settings.js';
 import { StreamRoutes } from './stream-routes.js';
 
@@ -41,6 +43,7 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
   const {
     clock,
     records,
+    schedules,
     isTrustedOrigin = () => false,
     onFailure = () => {},
     onEnded,
@@ -55,7 +58,8 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
   const connections = new Set<Socket>();
   const sessions = new Set<ServerHttp2Session>();
   const authorize = pacingReads(components.authorize, clock);
-  const routes = new StreamRoutes(settings, { ...components, authorize });
+  const bodies = new RequestBodies(settings, components);
+  const routes = new StreamRoutes(settings, { ...components, authorize, bodies });
   const recordRoutes = records && new RecordRoutes(settings, { ...components, authorize, records });
   const requestMsMax = Math.min(transferMsMax + routes.liveMsMax, delayMsMax);
   let keepsAlive = true;
@@ -133,6 +137,14 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
   if (recordRoutes !== undefined) {
     server.get(`${eventsPath}*`, (request, reply) => recordRoutes.sendEvents(request, reply));
     server.get(`${valuesPath}*`, (request, reply) => recordRoutes.sendValue(request, reply));
+  }
+  if (schedules !== undefined) {
+    const scheduleRoutes = new ScheduleRoutes({ ...components, authorize, bodies, schedules });
+    server.route({
+      method: ['GET', 'PUT', 'POST', 'DELETE'],
+      url: `${schedulesPath}*`,
+      handler: (request: FastifyRequest, reply: FastifyReply) => scheduleRoutes.answer(request, reply),
+    });
   }
   components.routes?.(server);
 

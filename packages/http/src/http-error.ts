@@ -21,6 +21,7 @@ const statuses: Readonly<Record<StreamErrorCode, number>> = {
   'source-not-found': 404,
   'source-deleted': 409,
   'content-type': 409,
+  closed: 409,
   invalid: 400,
   forbidden: 403,
   'too-large': 413,

@@ -16,6 +16,7 @@ export { createGateway } from './gateway.js';
 export { MemoryStreamStore } from './memory-store.js';
 export type { FoundValue, KeyedRecord, RecordPage, RecordStore, RecordsStart } from './record-store.js';
 export type { EndedRequest } from './request-end.js';
+export type { EntryPage, NewEntry, PendingEntry, ScheduleStore, WantedEntries } from './schedule-store.js';
 export type { Gateway, GatewayComponents, GatewaySettings, Throttle, TlsIdentity } from './settings.js';
 export type {
   Append,

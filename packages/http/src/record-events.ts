@@ -86,13 +86,15 @@ export class RecordEvents implements LiveRead {
 /** The fields have the same names as in `commitlog consume --output ndjson`. */
 function recordJson({ partition, offset, timeMs, key, value, isLocal }: KeyedRecord): object {
   const json: Record<string, unknown> = { partition, offset, timeMs };
-  const add = (name: string, bytes: Buffer): void => {
-    if (isUtf8(bytes)) json[name] = bytes.toString();
-    else json[`${name}Base64`] = bytes.toString('base64');
-  };
-  if (key !== undefined) add('key', key);
+  if (key !== undefined) addBytes(json, 'key', key);
   if (value === undefined) json.tombstone = true;
-  else add('value', value);
+  else addBytes(json, 'value', value);
   if (isLocal) json.local = true;
   return json;
+}
+
+/** Adds bytes to an object as text, or in base64 if they are not UTF-8. */
+export function addBytes(json: Record<string, unknown>, name: string, bytes: Buffer): void {
+  if (isUtf8(bytes)) json[name] = bytes.toString();
+  else json[`${name}Base64`] = bytes.toString('base64');
 }

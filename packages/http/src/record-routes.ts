@@ -1,5 +1,5 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { admit, clientGone } from './admission.js';
+import { admit, storeRefusalOf } from './admission.js';
 import { StreamError } from './errors.js';
 import { beginEvents, eventsMsDefault } from './event-stream.js';
 import { HttpError } from './http-error.js';
@@ -7,7 +7,7 @@ import { LiveReads } from './live-reads.js';
 import { refusedSuffix } from './offset.js';
 import { RecordEvents } from './record-events.js';
 import type { RecordStore, RecordsStart } from './record-store.js';
-import { decodeKey, lastEventIdOf, requireNotLoadedAsCode } from './requests.js';
+import { lastEventIdOf, nameOf, parameterBytesOf, requireNotLoadedAsCode } from './requests.js';
 import { contentHeaders } from './responses.js';
 import type { GatewayComponents, GatewaySettings } from './settings.js';
 
@@ -38,10 +38,8 @@ export class RecordRoutes {
     const { caller } = await admit(reply, request.headers, new AbortController(), this.#with);
     requireNotLoadedAsCode(request.headers);
     const name = nameOf(request, ['key']);
-    // The parsed query has only keys that are UTF-8.
-    const [, text] = /[?&]key=([^&]*)/.exec(request.url) ?? [];
-    if (text === undefined) throw new HttpError(400, 'the key is missing: add ?key=<key> after the name of the log');
-    const key = decodeKey('the parameter key', text.replaceAll('+', ' '));
+    const key = parameterBytesOf(request, 'key');
+    if (key === undefined) throw new HttpError(400, 'the key is missing: add ?key=<key> after the name of the log');
     const found = await this.#with.records.findValue(name, key, caller).catch((error: unknown) => {
       throw refusalOf(error, caller.signal);
     });
@@ -83,21 +81,6 @@ export class RecordRoutes {
   }
 }
 
-/** @throws HttpError without a name, or for other parameters than these */
-function nameOf({ params, query, routeOptions }: FastifyRequest, parameters: readonly string[]): string {
-  const { '*': name } = params as { '*': string };
-  if (name === '')
-    throw new HttpError(404, `the name of the log is missing: use ${routeOptions.url!.replace('*', '<name>')}`);
-  for (const [found, value] of Object.entries(query as object)) {
-    if (parameters.includes(found) && typeof value === 'string') continue;
-    throw new HttpError(
-      400,
-      `the parameter ${JSON.stringify(found)} is unknown or repeated: expected ${parameters.join(' or ')}`,
-    );
-  }
-  return name;
-}
-
 /** An `EventSource` cannot send headers, so its token is in the URL (RFC 6750, section 2.3). */
 function withToken({ headers, query }: FastifyRequest): FastifyRequest['headers'] {
   const { access_token: token } = query as Record<string, unknown>;
@@ -111,8 +94,6 @@ function startOf(request: FastifyRequest): RecordsStart {
 }
 
 function refusalOf(error: unknown, gone: AbortSignal): unknown {
-  if (gone.aborted) return clientGone;
-  if (!(error instanceof StreamError)) return error;
-  if (error.code === 'forbidden') return new HttpError(401, error.message, { 'www-authenticate': 'Bearer' });
-  return error.code === 'too-large' ? new HttpError(422, error.message) : error;
+  const isExhausted = error instanceof StreamError && error.code === 'too-large';
+  return storeRefusalOf(isExhausted ? new HttpError(422, error.message) : error, gone);
 }

@@ -1,5 +1,5 @@
 import type { FastifyReply, FastifyRequest, RawReplyDefaultExpression, RawServerBase } from 'fastify';
-import { eventsPath, streamPaths, valuesPath } from './requests.js';
+import { eventsPath, schedulesPath, streamPaths, valuesPath } from './requests.js';
 
 /** A request that is over, for metrics. */
 export interface EndedRequest {
@@ -38,6 +38,8 @@ const operations: ReadonlyMap<string, EndedRequest['operation']> = new Map([
 export function operationOf({ method, url, query }: FastifyRequest): EndedRequest['operation'] {
   if (method === 'GET' && url.startsWith(eventsPath)) return 'follow';
   if (method === 'GET' && url.startsWith(valuesPath)) return 'read';
+  if (url.startsWith(schedulesPath) && ['GET', 'PUT', 'POST', 'DELETE'].includes(method))
+    return method === 'GET' ? 'read' : 'append';
   if (!streamPaths.some((path) => url.startsWith(path))) return 'other';
   if (method === 'GET' && (query as { readonly live?: unknown }).live !== undefined) return 'follow';
   return operations.get(method) ?? 'other';

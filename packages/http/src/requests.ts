@@ -12,6 +12,7 @@ export const streamPaths = ['/streams/', '/v1/stream/'] as const;
 /** Below these paths, records have their keys. */
 export const eventsPath = '/events/';
 export const valuesPath = '/values/';
+export const schedulesPath = '/schedules/';
 
 type RequestHeaders = FastifyRequest['headers'];
 
@@ -168,6 +169,27 @@ export function keyOf(headers: RequestHeaders): Buffer | undefined {
   // Node.js gives each byte of a header as one character.
   const text = single(headers, 'record-key');
   return text === undefined ? undefined : decodeKey('Record-Key', text);
+}
+
+/** @throws HttpError without a name, or for other parameters than these */
+export function nameOf({ params, query, routeOptions }: FastifyRequest, parameters: readonly string[]): string {
+  const { '*': name } = params as { '*': string };
+  if (name === '')
+    throw new HttpError(404, `the name of the log is missing: use ${routeOptions.url!.replace('*', '<name>')}`);
+  for (const [found, value] of Object.entries(query as object)) {
+    if (parameters.includes(found) && typeof value === 'string') continue;
+    throw new HttpError(
+      400,
+      `the parameter ${JSON.stringify(found)} is unknown or repeated: expected ${parameters.join(' or ')}`,
+    );
+  }
+  return name;
+}
+
+/** The parsed query has only parameters that are UTF-8. @throws HttpError 400 */
+export function parameterBytesOf({ url }: FastifyRequest, name: 'key' | 'id'): Buffer | undefined {
+  const [, text] = new RegExp(`[?&]${name}=([^&]*)`).exec(url) ?? [];
+  return text === undefined ? undefined : decodeKey(`the parameter ${name}`, text.replaceAll('+', ' '));
 }
 
 /** @param text with one character for each byte. @throws HttpError 400 */

@@ -95,10 +95,8 @@ export function appendResponse(
       const hint = close ? 'by another request' : 'create a new one to write more';
       throw new HttpError(409, `the stream is closed: ${hint}`, endHeaders(result.end, true));
     }
-    case 'content-type': {
-      const found = `the stream has the content type ${result.contentType}, but the request has ${contentType ?? 'none'}`;
-      throw new HttpError(409, `${found}: send the header "Content-Type: ${result.contentType}"`);
-    }
+    case 'content-type':
+      throw otherContentType(result.contentType, contentType);
     case 'fenced':
       throw new HttpError(403, `the producer has the newer epoch ${result.epoch}: another process uses its id`, {
         'producer-epoch': String(result.epoch),
@@ -119,4 +117,9 @@ export function appendResponse(
     case 'stream-sequence':
       throw new HttpError(409, `Stream-Seq must be greater than ${JSON.stringify(result.last)}, the last one`);
   }
+}
+
+export function otherContentType(expected: string, sent: string | undefined): HttpError {
+  const found = `the stream has the content type ${expected}, but the request has ${sent ?? 'none'}`;
+  return new HttpError(409, `${found}: send the header "Content-Type: ${expected}"`);
 }

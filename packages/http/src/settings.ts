@@ -4,6 +4,7 @@ import type { FastifyInstance } from 'fastify';
 import type { Authorize } from './access.js';
 import type { RecordStore } from './record-store.js';
 import type { EndedRequest } from './request-end.js';
+import type { ScheduleStore } from './schedule-store.js';
 import type { Caller, StreamStore } from './stream-store.js';
 
 /** A certificate chain and its key, PEM. */
@@ -68,6 +69,8 @@ export interface GatewayComponents {
   readonly store: StreamStore;
   /** With it, the gateway also serves `/events/<name>` and `/values/<name>`. */
   readonly records?: RecordStore;
+  /** With it, the gateway also serves `/schedules/<name>`. */
+  readonly schedules?: ScheduleStore;
   readonly authorize: Authorize;
   /** Opens a throttle for the bodies that a request sends or gets. Default: no limits. */
   readonly throttle?: (action: 'produce' | 'consume', caller: Caller) => Throttle;

@@ -1,9 +1,7 @@
-import { Buffer } from 'node:buffer';
-import { type Clock, isError, sleep, untilAborted } from '@commitlog/runtime';
+import { type Clock, isError } from '@commitlog/runtime';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { StreamAction, Visitor } from './access.js';
 import { type Admitted, admit, clientGone } from './admission.js';
-import { BodyMemory, readBody, requireUnencoded } from './body.js';
 import { isText } from './content-type.js';
 import { StreamError } from './errors.js';
 import { EventReader } from './event-reader.js';
@@ -14,6 +12,7 @@ import { nextPage } from './long-poll.js';
 import { nextCursor } from './offset.js';
 import { appendByRoute, needsPartition, type Route, routeOf } from './partition-routing.js';
 import { publicUrlOf } from './proxy-headers.js';
+import type { RequestBodies } from './request-bodies.js';
 import {
   appendOf,
   keyOf,
@@ -44,15 +43,16 @@ interface Call extends Admitted {
   readonly reply: FastifyReply;
 }
 
+type StreamRoutesComponents = GatewayComponents & { readonly bodies: RequestBodies };
+
 const partitionedNamesMax = 10_000;
 
 /** Answers the requests of the protocol. */
 export class StreamRoutes {
   readonly #store: StreamStore;
   readonly #clock: Clock;
-  readonly #with: GatewayComponents;
-  readonly #settings: Required<Pick<GatewaySettings, 'bodyBytesMax' | 'readBytesMax' | 'longPollMs' | 'eventsMs'>>;
-  readonly #bodyMemory: BodyMemory;
+  readonly #with: StreamRoutesComponents;
+  readonly #settings: Required<Pick<GatewaySettings, 'readBytesMax' | 'longPollMs' | 'eventsMs'>>;
   readonly #liveReads: LiveReads;
   /** The names that had partitions at their last POST. */
   readonly #partitionedNames = new Set<string>();
@@ -63,19 +63,13 @@ export class StreamRoutes {
   #isStopped = false;
   readonly #nextCursor = (sent?: number) => nextCursor(sent, this.#clock.wallMs());
 
-  constructor(settings: GatewaySettings, components: GatewayComponents) {
+  constructor(settings: GatewaySettings, components: StreamRoutesComponents) {
     const { store, clock } = components;
     this.#store = store;
     this.#clock = clock;
     this.#with = components;
-    const {
-      bodyBytesMax = 8_388_608,
-      readBytesMax = 1_048_576,
-      longPollMs = 20_000,
-      eventsMs = eventsMsDefault,
-    } = settings;
-    this.#settings = { bodyBytesMax, readBytesMax, longPollMs, eventsMs };
-    this.#bodyMemory = new BodyMemory(settings.largeBodiesBytesMax ?? 67_108_864);
+    const { readBytesMax = 1_048_576, longPollMs = 20_000, eventsMs = eventsMsDefault } = settings;
+    this.#settings = { readBytesMax, longPollMs, eventsMs };
     this.#liveReads = new LiveReads(clock);
     this.#tails = new Tails(readBytesMax, { store, clock, cursor: this.#nextCursor });
   }
@@ -190,7 +184,7 @@ export class StreamRoutes {
 
   async #create(call: Call): Promise<Response> {
     const { name, request, visitor, caller } = call;
-    const body = await this.#body(call);
+    const body = await this.#with.bodies.read(call.reply, call);
     requirePermission(visitor, 'admin', name);
     let wanted = newStream(request.headers, body);
     const { fork } = wanted;
@@ -209,7 +203,7 @@ export class StreamRoutes {
 
   async #append(call: Call): Promise<Response> {
     const { name, request, reply, visitor, caller } = call;
-    const append = appendOf(request.headers, await this.#body(call));
+    const append = appendOf(request.headers, await this.#with.bodies.read(call.reply, call));
     const appendTo = (stream: string, routed: Append): Promise<AppendResult> => {
       // The policy may have changed during the upload, and a denial by the store would be a 403.
       requirePermission(visitor, 'produce', stream);
@@ -226,41 +220,6 @@ export class StreamRoutes {
       }
     }
     return appendResponse(append, await appendByRoute(append, call.route, appendTo));
-  }
-
-  async #body({ request: { body, headers, raw }, reply, caller, atEnd }: Call): Promise<Buffer> {
-    // The body of a client that has gone emits no more events.
-    caller.signal.throwIfAborted();
-    // Fastify expects no body without a type and a length, but HTTP/2 needs neither.
-    if (body === undefined && raw.httpVersionMajor === 1) return emptyBody;
-    const limits = { bytesMax: this.#settings.bodyBytesMax, memory: this.#bodyMemory, clock: this.#clock };
-    // Before the body takes memory that other clients need. Its length is not always known.
-    const throttle = this.#with.throttle?.('produce', caller);
-    const announcedBytes = Math.min(Number(headers['content-length']) || 0, limits.bytesMax);
-    const paused = throttle?.pass(announcedBytes);
-    if (paused !== undefined) await untilAborted(paused, caller.signal);
-    try {
-      const { bytes, release } = await readBody(raw, limits);
-      atEnd(release);
-      if (bytes.length > announcedBytes) throttle?.charge(bytes.length - announcedBytes);
-      if (paused !== undefined) await this.#requireClient(caller.signal);
-      // Check after reading, because a client that is still sending does not read the response.
-      if (bytes.length > 0) requireUnencoded(headers);
-      return bytes;
-    } catch (error) {
-      // The client is still sending, and may never end its request.
-      if (!raw.complete) this.#clock.after(closeAfterMs, () => reply.raw.destroy());
-      throw error;
-    }
-  }
-
-  /**
-   * The end of an HTTP/1.1 connection comes after its unread body, so it needs a few turns of the
-   * event loop to show. A client that has given up during its pause will send the append again.
-   */
-  async #requireClient(gone: AbortSignal): Promise<void> {
-    for (let turn = 0; turn < 4; turn += 1) await sleep(1, this.#clock);
-    gone.throwIfAborted();
   }
 
   async #read(call: Call): Promise<Response | undefined> {
@@ -346,10 +305,6 @@ export class StreamRoutes {
     );
   }
 }
-
-const emptyBody = Buffer.alloc(0);
-/** Delay before a refused request is closed, so that the response reaches the client first. */
-const closeAfterMs = 1000;
 
 const actions: Readonly<Record<string, StreamAction>> = {
   GET: 'consume',

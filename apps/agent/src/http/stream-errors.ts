@@ -5,6 +5,7 @@ import { StreamError, type StreamErrorCode } from '@commitlog/http';
 const codes: Partial<Readonly<Record<ApiErrorCode, StreamErrorCode>>> = {
   LOG_NOT_FOUND: 'not-found',
   LOG_EXISTS: 'exists',
+  LOG_CLOSED: 'closed',
   OFFSET_OUT_OF_RANGE: 'trimmed',
   INVALID_LOG_NAME: 'invalid',
   INVALID_REQUEST: 'invalid',
