@@ -41,6 +41,18 @@ export function nonEmpty(text: string): string {
   throw new InvalidArgumentError('Expected a name, found an empty string. Is a variable not set?');
 }
 
+export interface Header {
+  readonly key: string;
+  readonly value: string;
+}
+
+/** The header of a record: `name=value`. */
+export function header(text: string): Header {
+  const at = text.indexOf('=');
+  if (at < 1) throw new InvalidArgumentError('Expected name=value.');
+  return { key: text.slice(0, at), value: text.slice(at + 1) };
+}
+
 /** Parsers whose option may be repeated. */
 const listParsers = new WeakSet<object>();
 

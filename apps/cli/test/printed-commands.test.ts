@@ -18,7 +18,11 @@ const filledIn: Readonly<Record<string, string>> = {
 /** The message of the parser, unless it accepts this command line. */
 function problemOf(line: string): string[] {
   // These two values are not numbers.
-  const words = line.replace('--hash 3', '--hash crc32').replace('NEW 3', 'NEW --compact').split(' ').slice(1);
+  const words = line
+    .replace('--hash 3', '--hash crc32')
+    .replace('NEW 3', 'NEW --compact')
+    .match(/'[^']*'(?!\S)|\S+/g)!
+    .slice(1);
   try {
     parser().parse(
       words.map((word) => filledIn[word] ?? word.replaceAll("'", '')),

@@ -78,6 +78,14 @@ export class Admin {
     return this.#anyServer((server, timeoutMs) => ask(this.#client(server), timeoutMs), 0);
   }
 
+  /** Like {@link anyone}, for another service. */
+  anyoneWith<S extends ServiceDefinition, T>(
+    definition: S,
+    ask: (client: ServiceClient<S>, timeoutMs: number) => Promise<T>,
+  ): Promise<T> {
+    return this.#anyServer((server, timeoutMs) => ask(this.serviceAt(server, definition), timeoutMs), 0);
+  }
+
   /**
    * Like {@link anyone}, but prefers a server that knows a leader. A server that was removed from
    * the cluster still answers, with an outdated view.

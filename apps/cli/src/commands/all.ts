@@ -32,6 +32,7 @@ import { produceCommand } from './produce.js';
 import { quarantineCommands } from './quarantine.js';
 import { quotaCommands } from './quota.js';
 import { restoreCommand } from './restore.js';
+import { scheduleCommands } from './schedule.js';
 import { timelineCommand } from './timeline.js';
 import { tokenCommands } from './token.js';
 import { transactionCommands } from './transaction.js';
@@ -51,6 +52,7 @@ export function addCommands(program: Command, invocation: Invocation): void {
   consumeCommand(program, invocation);
   tailCommand(program, invocation);
   getCommand(program, invocation);
+  scheduleCommands(program, invocation);
   importCommand(program, invocation);
   const log = program
     .command('log')

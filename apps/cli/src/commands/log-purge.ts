@@ -28,7 +28,9 @@ const parallelMax = 100;
 export function logPurgeCommand(parent: Command, invocation: Invocation): void {
   const { print, world } = invocation;
   withConnection(parent.command('purge'))
-    .description('erase a deleted log now, after you have typed its name; it cannot be undeleted afterwards')
+    .description(
+      'erase a deleted log and its schedule now, after you have typed its name; it cannot be undeleted afterwards',
+    )
     .argument('<name>', 'name that the log had; all deleted logs with this name are erased', nonEmpty)
     .option('--id <id>', 'erase only the deleted log with this id', nonEmpty)
     .addOption(new Option('--prefix', 'erase all deleted logs whose names begin with <name>').conflicts('id'))
@@ -42,7 +44,7 @@ export function logPurgeCommand(parent: Command, invocation: Invocation): void {
           for (const log of forked)
             world.err.write(`These forks lose the records of "${log.name}", and keep their own: ${forksText(log)}\n`);
           if (yes) return found;
-          world.err.write(`This erases ${some(found.length, 'deleted log')} for good.\n`);
+          world.err.write(`This erases ${some(found.length, 'deleted log')} for good, also any schedule.\n`);
           await confirmName(name, options.prefix ? 'prefix' : 'log', world);
           return found;
         };
@@ -59,7 +61,7 @@ export function logPurgeCommand(parent: Command, invocation: Invocation): void {
           throw failures[0]!.reason;
         }
         const later = chosen.some(({ archive }) => archive) ? ', and archived ones after an hour or more' : '';
-        const text = `purged ${some(chosen.length, 'deleted log')}. The nodes erase the records now${later}\n`;
+        const text = `purged ${some(chosen.length, 'deleted log')}. The nodes erase the records and any schedule now${later}\n`;
         print({ json: { logs: chosen.map((log) => ({ name: log.name, id: log.id })) }, text });
       }),
     );

@@ -31,12 +31,15 @@ import {
   keyPlacementText,
   logTable,
   partitionTable,
+  pendingText,
+  type ScheduleSummary,
   shown,
 } from '../presentation/log-descriptions.js';
 import { moment, some } from '../presentation/quantity.js';
 import { withAdmin } from './cluster.js';
 import { confirmCompaction } from './log-compact.js';
 import { awaitGrowth, confirmGrowth, type GrowthOptions } from './log-growth.js';
+import { quickSummaryOf } from './schedule-summary.js';
 
 interface SettingsOptions extends ConnectionOptions {
   readonly replicas?: 1 | 3 | 5;
@@ -193,7 +196,11 @@ Examples:
       withRequests(options, invocation, async ({ logs }) => {
         const log = await logs.describe(name);
         const { servers, missing } = log;
-        const placements = await withAdmin(options, invocation, (admin) => placementsOf(name, admin));
+        const [placements, summary] = await Promise.all([
+          withAdmin(options, invocation, (admin) => placementsOf(name, admin)),
+          quickSummaryOf(name, options, invocation),
+        ]);
+        const schedule = summary?.pending || summary?.problem ? { schedule: summary } : {};
         const ofPlain = log.logs ? {} : { inSync: placements[0]?.inSync ?? null };
         const placed = ({ partition }: LogDescription) => ({
           leader: null,
@@ -209,8 +216,8 @@ Examples:
         const leaders = log.logs ? `\n${partitionTable(log.logs.map((part) => ({ ...part, ...placed(part) })))}` : '';
         const partitions = log.logs && { logs: log.logs.map(shownPart), missing };
         print({
-          json: { ...shown(log), servers, ...ofPlain, ...statusOf(log), ...partitions },
-          text: described({ ...log, ...ofPlain }, parts) + leaders,
+          json: { ...shown(log), servers, ...ofPlain, ...statusOf(log), ...schedule, ...partitions },
+          text: described({ ...log, ...ofPlain, ...schedule }, parts) + leaders,
         });
       }),
     );
@@ -282,11 +289,18 @@ Examples:
       });
     });
   withConnection(parent.command('delete'))
-    .description('delete a log, after you have typed its name; for 24 hours it can be undeleted, unless it is a fork')
+    .description(
+      'delete a log and its schedule, after you have typed its name; for 24 hours it can be undeleted, unless it is a fork',
+    )
     .argument('<name>', 'name of the log', nonEmpty)
     .option('-y, --yes', 'delete the log without asking')
     .action(async (name: string, { yes = false, ...options }: DeleteOptions) => {
-      if (!yes) await confirmName(name, 'log', invocation.world);
+      const { world } = invocation;
+      // The number is worth a request only if a person can still decide against the deletion.
+      const isAsked = !yes && world.in.isTerminal;
+      const scheduleLoss = scheduleLossText(isAsked ? await quickSummaryOf(name, options, invocation) : undefined);
+      if (isAsked) world.err.write(scheduleLoss);
+      if (!yes) await confirmName(name, 'log', world);
       await withClient(options, invocation, async ({ logs }, signal) => {
         const log = await awaitChange(logs.delete(name), signal);
         const advice = undeleteAdvice(log);
@@ -298,7 +312,7 @@ Examples:
           : '';
         print({
           json: { ...shown(log), ...(log.isPending && { isPending: true }) },
-          text: `deleted the log "${name}"${consequenceOf(log)}. ${advice}\n${forks}${pending}`,
+          text: `deleted the log "${name}"${consequenceOf(log)}. ${advice}\n${scheduleLoss}${forks}${pending}`,
         });
       });
     });
@@ -347,6 +361,13 @@ function hashOption(): Option {
 function consequenceOf({ partitions, partition }: LogDescription): string {
   if (partitions !== undefined) return ` with its ${some(partitions, 'partition')}`;
   return partition === undefined ? '' : `, so "${partition.name}" lacks a partition`;
+}
+
+/** @param schedule `undefined` if it is unknown */
+function scheduleLossText(schedule: ScheduleSummary | undefined): string {
+  if (schedule?.pending === 0) return '';
+  const which = schedule === undefined ? ', if it has one,' : ` of ${pendingText(schedule)}`;
+  return `Its schedule${which} is deleted with it.\n`;
 }
 
 /** How long a deleted log can be undeleted. */

@@ -5,7 +5,7 @@ import { nullHeader } from '@commitlog/record';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { CommandError, exitStatus } from '../errors.js';
 import { formatNamed, type Invocation } from '../invocation.js';
-import { listOf, nonEmpty } from '../kinds.js';
+import { type Header, header, listOf, nonEmpty } from '../kinds.js';
 import { type LogClientOptions, type Target, withLogFlags, withTarget } from '../log-client.js';
 import { requireGoing, unlessAborted } from '../pause.js';
 import { Progress } from '../presentation/progress.js';
@@ -28,11 +28,6 @@ interface ProduceOptions extends LogClientOptions {
   readonly tombstone?: boolean;
   readonly header?: readonly Header[];
   readonly name?: string;
-}
-
-interface Header {
-  readonly key: string;
-  readonly value: string;
 }
 
 /**
@@ -267,12 +262,6 @@ function logOf({ name, partitioned }: Target, key: Uint8Array | string | undefin
 
 function placeOf({ offset, term, timeMs }: Appended, { log, line }: Partial<InputPosition>): object {
   return { log, line, offset, term, timeMs };
-}
-
-function header(text: string): Header {
-  const at = text.indexOf('=');
-  if (at < 1) throw new InvalidArgumentError('Expected name=value.');
-  return { key: text.slice(0, at), value: text.slice(at + 1) };
 }
 
 /** JSON always has one record per line. */

@@ -17,6 +17,12 @@ export interface Placement {
   readonly inSync: readonly string[] | null;
 }
 
+export interface ScheduleSummary {
+  readonly pending: number;
+  /** Why entries that are due cannot be delivered. */
+  readonly problem?: string | undefined;
+}
+
 type Facts = Parameters<typeof facts>[0];
 
 /** Maximum number of partitions that a sentence names. */
@@ -43,8 +49,11 @@ export function shown({ createTimeMs, expireTimeMs, deleteTimeMs, ...log }: LogD
 }
 
 /** @param parts of a compacted log: itself, or its partitions */
-export function described(log: LogDetails & Partial<Placement>, parts: readonly CompactionOfLog[]): string {
-  const { id, partitions, createTimeMs, contentType, ttlMs, expireTimeMs } = log;
+export function described(
+  log: LogDetails & Partial<Placement> & { readonly schedule?: ScheduleSummary },
+  parts: readonly CompactionOfLog[],
+): string {
+  const { id, partitions, createTimeMs, contentType, ttlMs, expireTimeMs, schedule } = log;
   const ttl = ttlMs === undefined ? 'none' : `${age(ttlMs)} without appends and HTTP reads`;
   return facts([
     ...(partitions === undefined ? replicaFacts(log) : partitionFacts(log, partitions)),
@@ -53,6 +62,8 @@ export function described(log: LogDetails & Partial<Placement>, parts: readonly 
     ...(partitions === undefined ? [['ttl', ttl] as const] : []),
     ...(expireTimeMs === undefined ? [] : [['expires', moment(expireTimeMs)] as const]),
     ...(log.forks === undefined ? [] : [['forks', forksText(log)] as const]),
+    ...(schedule === undefined ? [] : [['schedule', pendingText(schedule)] as const]),
+    ...(schedule?.problem === undefined ? [] : [['not delivered', schedule.problem] as const]),
     ['created', moment(createTimeMs)],
     ['id', id],
   ]);
@@ -77,6 +88,10 @@ export function unconfirmedOf({ earlierPartitions = [], logs = [] }: LogDetails)
 export function unconfirmedText(names: readonly string[]): string {
   const more = names.length > namesMax ? ` and ${count(names.length - namesMax)} more` : '';
   return `no quorum of ${names.slice(0, namesMax).join(', ')}${more} has confirmed the growth yet. Appends of their keys wait for that`;
+}
+
+export function pendingText({ pending }: ScheduleSummary): string {
+  return some(pending, 'pending entry', 'pending entries');
 }
 
 export function forksText({ forks }: LogDescription): string {

@@ -32,6 +32,18 @@ export function recordJson({
 }: LogRecord<Uint8Array>): RecordJson {
   return {
     ...{ offset, term, timeMs, producerTimeMs },
+    ...contentJson({ key, headers, value }),
+    ...(isTombstone && { tombstone: true }),
+  };
+}
+
+/** The fields that a scheduled record has, too. */
+export function contentJson({
+  key,
+  headers,
+  value,
+}: Pick<LogRecord<Uint8Array>, 'key' | 'headers' | 'value'>): RecordJson {
+  return {
     ...(key !== undefined && bytesJson('key', key)),
     ...(headers.length > 0 && {
       headers: headers.map((header) => ({
@@ -40,7 +52,6 @@ export function recordJson({
       })),
     }),
     ...bytesJson('value', value),
-    ...(isTombstone && { tombstone: true }),
   };
 }
 

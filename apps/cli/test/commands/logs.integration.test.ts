@@ -159,7 +159,7 @@ it('does not offer to bring back a deleted fork', async () => {
   await put('trunk');
   await put('branch', { 'stream-forked-from': '/streams/trunk' });
   expect((await run(['log', 'delete', 'branch', '--yes'])).out).toBe(
-    'deleted the log "branch". It was a fork, so it cannot be undeleted\n',
+    'deleted the log "branch". It was a fork, so it cannot be undeleted\nIts schedule, if it has one, is deleted with it.\n',
   );
 });
 
