@@ -66,6 +66,8 @@ export interface LogAnswer extends ShownLog {
   readonly lettersOf?: string;
   /** The logs that read its records. Only for an administrator. */
   readonly forks?: { readonly names: readonly string[]; readonly hasMore: boolean };
+  /** Partitions, dead letters and logs that expire cannot have a schedule. Default: false. */
+  readonly canSchedule?: boolean;
   readonly mayAppend?: boolean;
   readonly mayRead?: boolean;
   /** The visitor sees the settings, but is not an administrator of the log. */
@@ -158,6 +160,27 @@ export interface ValuesAnswer {
   readonly unread: number;
   /** Whether the key that equals the search may be among them. Default: false. */
   readonly isKeyUnknown?: boolean;
+}
+
+/** Response to `console/schedule`: one page of the pending entries of a log, earliest first. */
+export interface ScheduleAnswer {
+  readonly entries: readonly ShownEntry[];
+  /** With this as `after`, a request gets the next page. Empty on the last page. */
+  readonly next: string;
+  /** Number of entries in the whole schedule. */
+  readonly pending: number;
+  /** Why entries that are due cannot be delivered. */
+  readonly problem?: string | undefined;
+}
+
+export interface ShownEntry {
+  readonly id: string;
+  /** In ms since 1970. For a cron, its next tick. */
+  readonly dueMs: number;
+  readonly cron?: string | undefined;
+  readonly timeZone?: string | undefined;
+  readonly key: ShownBytes;
+  readonly value: ShownBytes;
 }
 
 export interface ShownRecord {
@@ -362,6 +385,10 @@ export interface ActionResults {
   readonly 'delete-log': { readonly isPending?: boolean };
   /** `log` is the partition, if the request names a partitioned log. */
   readonly 'append-log': { readonly log: string; readonly offset: number };
+  /** `commitlog schedule set`. */
+  readonly 'schedule-log': Pick<ShownEntry, 'id' | 'dueMs'>;
+  /** `commitlog schedule cancel`. */
+  readonly 'unschedule-log': object;
   readonly 'delete-group': object;
   readonly 'pause-group': { readonly paused: readonly string[]; readonly isRunning: boolean };
   readonly 'resume-group': { readonly paused: readonly string[] };

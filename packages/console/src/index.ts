@@ -12,6 +12,7 @@ export type {
   LogsAnswer,
   NodesAnswer,
   RecordsAnswer,
+  ScheduleAnswer,
   SearchAnswer,
   SearchedRange,
   ShownBytes,

@@ -10,6 +10,7 @@ import { namedLog } from './named-log.js';
 import { invalid, isSet, type Parameters, wholeNumber } from './parameters.js';
 import { replayGroup } from './replay.js';
 import type { ConsoleRequest } from './request.js';
+import { cancelEntry, setEntry } from './schedules.js';
 import { abortTransaction } from './transactions.js';
 
 type Actions = {
@@ -52,6 +53,8 @@ export const actions: Actions = {
     return isPending ? { isPending } : {};
   },
   'append-log': appendRecord,
+  'schedule-log': setEntry,
+  'unschedule-log': cancelEntry,
   'delete-group': deleteGroup,
   'reset-group': resetGroup,
   'pause-group': pauseGroup,

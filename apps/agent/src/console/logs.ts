@@ -1,7 +1,7 @@
 import { ApiError, isLogName, requireLogName, sourceNameOf } from '@commitlog/api';
 import { formerSourceOf } from '@commitlog/auth/server';
 import type { Action, CatalogEntry, CatalogLog, NamedLogs } from '@commitlog/broker';
-import { contentTypeOf, partitionedNameOf, traitsOf, withCatalog } from '@commitlog/broker';
+import { contentTypeOf, partitionedNameOf, scheduleObstacleOf, traitsOf, withCatalog } from '@commitlog/broker';
 import type { LogAnswer, LogsAnswer, ShownSettings } from '@commitlog/console';
 import { byteUnits, defaultContentType, exactText, timeUnits, untilAborted } from '@commitlog/runtime';
 import { compactionOf } from './compaction.js';
@@ -141,6 +141,7 @@ export async function logOf(request: ConsoleRequest): Promise<LogAnswer> {
   return {
     ...figures!.shown,
     ...{ groups: figures!.groups, mayAppend: may('produce'), mayRead: may('consume') },
+    ...((described === undefined || scheduleObstacleOf(described.log) === undefined) && { canSchedule: true }),
     ...(forks && { forks }),
     ...compaction,
     ...(!settings.isFixed && { logId: settings.logId }),

@@ -18,11 +18,13 @@ export async function namedLog(request: ConsoleRequest, action: StreamAction): P
   const found = await session.names.find(name);
   session.permissions.requireAll(action, found ?? { name });
   const id = parameters['log-id'];
-  if (found?.partitioned !== undefined && (id ?? found.id) !== found.id) {
-    const message = `the log "${name}" has another id, because it was created again: reload the page`;
-    throw new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
-  }
+  if (found?.partitioned !== undefined && (id ?? found.id) !== found.id) throw createdAgain(name);
   return { name, logs: [name], ...found, id };
+}
+
+export function createdAgain(name: string): ApiError {
+  const message = `the log "${name}" has another id, because it was created again: reload the page`;
+  return new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
 }
 
 /** @throws ApiError `LOG_NOT_FOUND` */

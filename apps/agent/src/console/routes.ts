@@ -13,6 +13,7 @@ import { nodesOf } from './nodes.js';
 import { parametersIn } from './parameters.js';
 import { recordsOf } from './records.js';
 import type { Answer, ConsoleRequest } from './request.js';
+import { scheduleOf } from './schedules.js';
 import { downloadOf, searchOf } from './search.js';
 import { transactionsOf } from './transactions.js';
 import { valuesOf } from './values.js';
@@ -32,6 +33,7 @@ const queries: Readonly<Record<string, Answer>> = {
   search: searchOf,
   download: downloadOf,
   values: valuesOf,
+  schedule: scheduleOf,
   groups: groupsOf,
   group: groupOf,
   transactions: transactionsOf,

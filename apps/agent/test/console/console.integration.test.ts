@@ -121,7 +121,7 @@ it('the console shows and changes the logs of a running server', async () => {
     end: 0,
     bytes: 0,
     groups: [],
-    ...{ logId: expect.any(String), mayAppend: true, mayRead: true },
+    ...{ logId: expect.any(String), canSchedule: true, mayAppend: true, mayRead: true },
     settings: shown,
   });
   // Neither of two concurrent changes brings back the other limit.

@@ -73,10 +73,10 @@ class ActionDialog {
     const call = { parameters, server, signal, onProgress: (text: string) => this.#say(text) };
     this.#submit.disabled = true;
     try {
-      if (warning !== undefined) {
-        const lost = await warning(call);
-        // The visitor has changed a value meanwhile, so this warning may be the wrong one.
-        if (JSON.stringify(parametersOf(this.#action)) !== JSON.stringify(parameters)) return;
+      const lost = await warning?.(call);
+      // The visitor has changed a value meanwhile, so this warning may be the wrong one.
+      if (JSON.stringify(parametersOf(this.#action)) !== JSON.stringify(parameters)) return;
+      if (lost !== undefined) {
         this.#isWarned = true;
         this.#say(lost, true);
         // A second press of the same key must not confirm what the visitor has not read.

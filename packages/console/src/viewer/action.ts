@@ -26,8 +26,8 @@ export interface Action {
   readonly label: string;
   /** The command that does the same, if it has another form. Empty: there is none. */
   readonly command?: (parameters: Parameters) => string;
-  /** Says what will be lost. The visitor has to agree. */
-  readonly warning?: (call: ActionCall) => Promise<string>;
+  /** Says what will be lost. The visitor has to agree, unless it returns `undefined`. */
+  readonly warning?: (call: ActionCall) => Promise<string | undefined>;
   /** Whether these values need the warning. Default: all values do. */
   readonly needsWarning?: (parameters: Parameters) => boolean;
   /** Returns what was done, in words. */

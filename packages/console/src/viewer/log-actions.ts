@@ -216,11 +216,20 @@ export function deleteLog(log: string, settings: ShownSettings): Action {
         forks === undefined
           ? ''
           : ` Its forks keep its records and block its name until you run: ${commandText('log', 'purge', log)}`;
+      const soon = AbortSignal.any([signal, AbortSignal.timeout(1000)]);
+      // The visitor may lack the permission, or the schedule may have no quorum.
+      const pending = await server.get('schedule', { log }, soon).then(
+        (answer) => answer.pending,
+        () => undefined,
+      );
+      const scheduled =
+        pending === undefined ? 'Any scheduled records' : `Its ${countText(pending, 'scheduled record')}`;
+      const schedule = pending === 0 ? '' : ` ${scheduled} will be deleted too.`;
       const parts = partitions === undefined ? '' : `${countText(partitions.length, 'partition')} and `;
       if (end === undefined) {
-        return `The log and all its ${parts}records will be deleted. Its size is unknown because none of its replicas is responding.${readers}${kept}`;
+        return `The log and all its ${parts}records will be deleted. Its size is unknown because none of its replicas is responding.${schedule}${readers}${kept}`;
       }
-      return `The log and its ${parts}${isCompacted ? 'records' : recordsText(end - start)} (${sizeText(bytes + (archive?.bytes ?? 0))}) will be deleted.${readers}${kept}`;
+      return `The log and its ${parts}${isCompacted ? 'records' : recordsText(end - start)} (${sizeText(bytes + (archive?.bytes ?? 0))}) will be deleted.${schedule}${readers}${kept}`;
     },
     run: async ({ parameters, server, signal }) => {
       const { isPending } = await server.act('delete-log', withLogId(parameters, settings.logId), signal);

@@ -3,34 +3,42 @@ import { type Address, addressOf } from './address.js';
 import { element, fill } from './dom.js';
 import { LogFacts } from './log-facts.js';
 import { RecordList } from './record-list.js';
+import { ScheduleList } from './schedule-list.js';
 import { AccessError, RequestError } from './server.js';
 import { ValueList } from './value-list.js';
 import type { View } from './view.js';
 
-/** A log: its state, and its records or current values. */
+/** A log: its state, and its records, current values or schedule. */
 export class LogView implements View {
   readonly root: HTMLElement;
   readonly #facts: LogFacts;
-  readonly #list: RecordList | ValueList;
+  readonly #list: RecordList | ValueList | ScheduleList;
   readonly #mayNameLetters: boolean;
 
   constructor(name: string, address: Address, components: ActionDialogComponents) {
     this.#mayNameLetters = name.endsWith('.dead');
     const showsValues = address.parameters.get('show') === 'values';
-    const records = showsValues ? undefined : new RecordList(name, address, components.server);
-    this.#list = records ?? new ValueList(name, address, components.server);
+    const showsSchedule = address.parameters.get('show') === 'schedule';
+    const schedule = showsSchedule ? new ScheduleList(name, address, components) : undefined;
+    const records = showsValues || showsSchedule ? undefined : new RecordList(name, address, components.server);
+    this.#list = records ?? schedule ?? new ValueList(name, address, components.server);
     const tab = (label: string, show: string, isCurrent: boolean): HTMLElement =>
       element('a', { href: addressOf(['log', name], { show }), 'aria-current': isCurrent ? 'page' : 'false' }, label);
-    const links = [tab('Records', '', !showsValues), tab('Current values', 'values', showsValues)];
     const tabs = element('nav', { class: 'tabs', 'aria-label': 'Content of the log' });
     this.#facts = new LogFacts(name, {
       ...components,
       filter: () => records?.filter ?? { text: '', fields: '' },
-      onAnswer: ({ partitions, isCompacted, lettersOf, hasReadOnlySettings, mayRead }) => {
+      onAnswer: (log) => {
+        const { partitions, isCompacted, canSchedule, lettersOf, hasReadOnlySettings, mayRead } = log;
         const isMonitor = hasReadOnlySettings === true && !mayRead;
         this.#list.root.hidden = lettersOf !== undefined || isMonitor;
         records?.offerOffsets(partitions === undefined);
-        fill(tabs, ...(!isMonitor && (isCompacted || showsValues) ? links : []));
+        schedule?.offerActions(log);
+        const others = [
+          ...(isCompacted || showsValues ? [tab('Current values', 'values', showsValues)] : []),
+          ...(canSchedule || showsSchedule ? [tab('Schedule', 'schedule', showsSchedule)] : []),
+        ];
+        fill(tabs, ...(isMonitor || others.length === 0 ? [] : [tab('Records', '', records !== undefined), ...others]));
       },
     });
     this.root = element('section', {}, this.#facts.root, tabs, this.#list.root);

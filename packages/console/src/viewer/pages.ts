@@ -4,7 +4,7 @@ import type { Parameters } from './server.js';
 import { countText } from './shown.js';
 
 /** How a list is searched: the name of the parameter, and what visitors read. */
-const searches = { contains: 'Name contains', prefix: 'Name starts with' };
+const searches = { contains: 'Name contains', prefix: 'Name starts with', id: 'Exact id' };
 
 /** Chooses a page of a long list: by a part of the names, and with "Previous" and "Next". */
 export class Pages {
@@ -15,6 +15,8 @@ export class Pages {
   readonly #page = element('span', { role: 'status' });
   readonly #onTurn: () => void;
   readonly #kind: keyof typeof searches | undefined;
+  /** The tab stays in the address. */
+  readonly #kept: Parameters;
   /** The names after which the page that is shown and those before it begin. */
   #starts: readonly string[];
   #after = '';
@@ -33,6 +35,7 @@ export class Pages {
     this.#starts = start === '' ? [''] : ['', start];
     this.#onTurn = onTurn;
     this.#kind = kind;
+    this.#kept = { show: parameters.get('show') ?? '' };
     const search = kind === undefined ? [] : [this.#search];
     this.root = element('div', { class: 'bar' }, ...search, this.#previous, this.#page, this.#next);
   }
@@ -61,7 +64,7 @@ export class Pages {
 
   #goTo(starts: readonly string[]): void {
     this.#starts = starts;
-    remember(this.wanted);
+    remember({ ...this.#kept, ...this.wanted });
     this.#onTurn();
   }
 }

@@ -6,7 +6,7 @@ import { element } from './dom.js';
 import { placeField, requiredField, textField } from './fields.js';
 import { visibleJson } from './invisible.js';
 import type { Filter } from './record-search.js';
-import { AccessError, type Parameters, RequestError, withLogId } from './server.js';
+import { inDoubt, type Parameters, withLogId } from './server.js';
 import { countText, recordsText } from './shown.js';
 
 /** The browser keeps a download in its memory until it is complete. */
@@ -37,9 +37,7 @@ export function appendRecord({ name: log, partitions, logId, isCompacted = false
         const appended = await server.act('append-log', withLogId(parameters, logId), signal);
         return `Appended the record to ${appended.log} at offset ${countText(appended.offset)}.`;
       } catch (cause) {
-        if (cause instanceof RequestError || cause instanceof AccessError) throw cause;
-        const advice = 'The record may have been appended: check the log before you try again.';
-        throw new Error(`${advice} Cause: ${(cause as Error).message}`, { cause });
+        throw inDoubt(cause, 'The record may have been appended: check the log before you try again.');
       }
     },
   };

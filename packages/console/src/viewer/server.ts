@@ -6,6 +6,7 @@ import type {
   LogsAnswer,
   NodesAnswer,
   RecordsAnswer,
+  ScheduleAnswer,
   SearchAnswer,
   TransactionsAnswer,
   ValuesAnswer,
@@ -18,6 +19,7 @@ interface Answers {
   readonly search: SearchAnswer;
   readonly download: SearchAnswer<object>;
   readonly values: ValuesAnswer;
+  readonly schedule: ScheduleAnswer;
   readonly groups: GroupsAnswer;
   readonly group: GroupAnswer;
   readonly transactions: TransactionsAnswer;
@@ -31,6 +33,12 @@ export class AccessError extends Error {}
 
 /** The request cannot succeed as it is: for example, the log or the offset does not exist. */
 export class RequestError extends Error {}
+
+/** Adds advice to the error of an action, unless the node has refused that action. */
+export function inDoubt(cause: unknown, advice: string): unknown {
+  if (cause instanceof RequestError || cause instanceof AccessError) return cause;
+  return new Error(`${advice} Cause: ${(cause as Error).message}`, { cause });
+}
 
 const storedAs = 'commitlog-token';
 /** Proxies refuse long URLs, so longer parameters are sent as the body of a POST. */
@@ -82,7 +90,7 @@ export class Server {
     const headers: Record<string, string> = this.#token === null ? {} : { authorization: `Bearer ${this.#token}` };
     const query = String(new URLSearchParams(parameters));
     // Proxies also log URLs, so a record is never a part of one.
-    const hasBody = query.length > queryLengthMax || what === 'append-log';
+    const hasBody = query.length > queryLengthMax || what === 'append-log' || what === 'schedule-log';
     if (hasBody) headers['content-type'] = 'application/json';
     const sent = hasBody ? { method: 'POST', body: JSON.stringify(parameters) } : { method };
     const response = await fetch(`console/${what}?${hasBody ? '' : query}`, { ...sent, headers, signal }).catch(() => {

@@ -12,6 +12,7 @@ import type {
   LogAnswer,
   LogsAnswer,
   NodesAnswer,
+  ScheduleAnswer,
   ShownLog,
   ShownRecord,
   TransactionsAnswer,
@@ -120,11 +121,13 @@ class ManyLogs {
         groups,
         settings,
         logId: 'a1',
+        canSchedule: true,
         mayAppend: true,
         mayRead: true,
         ...this.#risk,
       } satisfies LogAnswer;
     }
+    if (path === '/console/schedule') return { entries: [], next: '', pending: 0 } satisfies ScheduleAnswer;
     if (path === '/console/trim-log') return { start: 1 } satisfies ActionResults['trim-log'];
     if (path === '/console/replay-group') {
       const isFirst = parameters.get('after') === '';
@@ -872,6 +875,73 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.getByRole('dialog').getByRole('button', { name: 'Abort' }).click();
     await page.getByRole('status').getByText('Aborted the transaction').waitFor();
     expect(log.actions.pop()!.replaceAll('+', ' ')).toBe(`abort-transaction?transaction=${markup}`);
+    await page.close();
+  });
+
+  test('lists a schedule, and says what is lost before it replaces or cancels an entry', async () => {
+    const page = await open();
+    const { errors } = listen(page);
+    const bytes = (text: string) => ({ text, bytes: text.length, isCut: false });
+    const entries = [
+      { id: markup, dueMs: timeMs, key: bytes('ada'), value: bytes('call') },
+      {
+        id: 'nightly',
+        dueMs: timeMs,
+        cron: '0 3 * * *',
+        timeZone: 'Europe/Oslo',
+        key: bytes('k'),
+        value: bytes('run'),
+      },
+    ];
+    await page.route('**/console/schedule?*', (route) => {
+      const { id, after } = Object.fromEntries(new URL(route.request().url()).searchParams);
+      const wanted = id ? entries.filter((entry) => entry.id === id) : [entries[after ? 1 : 0]!];
+      const json = { entries: wanted, next: id || after ? '' : '1_1', pending: 2, problem: 'the disk is full' };
+      return route.fulfill({ json: json satisfies ScheduleAnswer });
+    });
+    await page.route('**/console/schedule-log?*', (route) => route.fulfill({ json: { id: 'nightly', dueMs: timeMs } }));
+    await page.getByRole('link', { name: 'chat/42' }).click();
+    await page.getByRole('link', { name: 'Schedule' }).click();
+    await page.getByRole('rowheader', { name: markup }).waitFor();
+    expect(await page.locator('.schedule').textContent()).toMatch(
+      /2 pending entries.*the disk is full.*2026-01-31 12:00.*adacall/,
+    );
+    await page.getByRole('button', { name: 'Next' }).click();
+    await page.getByRole('cell', { name: '0 3 * * * (Europe/Oslo)' }).waitFor();
+    await page.getByLabel('Exact id').fill(markup);
+    await page.getByRole('rowheader', { name: markup }).waitFor();
+    await page.getByLabel('Exact id').fill('nightly');
+    await page.reload();
+    await page.getByRole('rowheader', { name: 'nightly' }).waitFor();
+
+    const dialog = page.getByRole('dialog');
+    await page.getByRole('button', { name: 'Schedule a record' }).click();
+    await dialog.getByLabel('Id', { exact: true }).fill('nightly');
+    await dialog.getByLabel('Wait', { exact: true }).fill('24h');
+    await dialog.getByLabel('Value').fill('-1');
+    await dialog.getByText('commitlog schedule set --log chat/42 --id nightly --after 24h -- -1').waitFor();
+    await dialog.getByRole('button', { name: 'Schedule…' }).click();
+    await dialog.getByText('This replaces the cron 0 3 * * * (Europe/Oslo) and all its future records').waitFor();
+    const sent = page.waitForRequest('**/console/schedule-log?*');
+    await dialog.getByRole('button', { name: 'Schedule', exact: true }).click();
+    expect((await sent).postDataJSON()).toEqual({
+      log: 'chat/42',
+      'log-id': 'a1',
+      id: 'nightly',
+      after: '24h',
+      value: '-1',
+    });
+    await page.getByText('Scheduled nightly for 2026-01-31').waitFor();
+
+    const before = log.actions.length;
+    await page.getByRole('button', { name: 'Cancel entry' }).click();
+    await dialog.getByRole('button', { name: 'Cancel the entry…' }).click();
+    await dialog.getByText('with the value "run". That cannot be undone.').waitFor();
+    expect(log.actions).toHaveLength(before);
+    await dialog.getByRole('button', { name: 'Cancel the entry', exact: true }).click();
+    await page.getByText('Cancelled nightly.').waitFor();
+    expect(log.actions.pop()).toBe('unschedule-log?log=chat/42&id=nightly&log-id=a1');
+    expect(errors).toEqual([]);
     await page.close();
   });
 
