@@ -4,14 +4,14 @@ import { Agent as HttpsAgent, request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ApiChannel, ChannelCredentials, type ServiceDefinition } from '@commitlog/api';
-import { createAuthority, saveIssued } from '@commitlog/auth';
+import { createAuthority, saveIssued, TokenKeys, Tokens } from '@commitlog/auth';
 import { nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
 import { vi } from 'vitest';
 import { type Agent, createAgent } from '../../src/index.js';
 import { wireTo } from '../kafka/wire.js';
 
 export type SecureCluster = Awaited<ReturnType<typeof secureCluster>>;
-type Subject = 'app' | 'root' | 'monitor';
+type Subject = 'app' | 'root' | 'monitor' | 'team';
 
 const world = { files: nodeFiles, clock: nodeClock, random: nodeRandom, crypto };
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
@@ -24,6 +24,15 @@ p, anonymous, forbidden, *, deny
 p, anonymous, denied, *, deny
 p, monitor, *, describe, allow
 p, monitor, forbidden, *, deny
+p, team, group:*, *, allow
+p, team, first/0, *, allow
+p, team, bare, *, allow
+p, team, plain/*, *, allow
+p, team, holed/*, *, allow
+p, team, holed/1, *, deny
+p, team, shared/*, produce, allow
+p, team, shared/*, consume, allow
+p, team, own, *, allow
 `;
 
 export const until = (isDone: () => boolean | Promise<boolean>) => vi.waitUntil(isDone, { timeout: 120_000 });
@@ -70,6 +79,7 @@ export async function secureCluster() {
     app: await credentialsOf('app'),
     root: await credentialsOf('root'),
     monitor: await credentialsOf('monitor'),
+    team: await credentialsOf('team'),
   };
   const tlsOf = async (subject: Subject) => ({
     ca,
@@ -83,6 +93,11 @@ export async function secureCluster() {
     agents,
     /** Of the subject `app`. */
     tls: await tlsOf('app'),
+    async tokenOf({ subject, ...rights }: { subject: Subject; logs?: string[]; allow?: string[] }) {
+      const keys = await TokenKeys.open(path('tokens'), { ...world, onRefused() {} });
+      const tokens = new Tokens({ cluster: 'commitlog' }, { ...world, keys });
+      return (await tokens.create({ subject, ttlMs: 3_600_000, ...rights })).token;
+    },
     addRule: (rule: string) => appendFile(path('policy.csv'), `${rule}\n`),
     client<S extends ServiceDefinition>(target: string, service: S, subject: Subject = 'app') {
       const key = `${subject} ${target}`;

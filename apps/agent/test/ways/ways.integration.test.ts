@@ -6,12 +6,14 @@
 
 import { text } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
-import { ApiError, adminV1, groupsV1, logsV1, logV1, manyLogsV1 } from '@commitlog/api';
+import { ApiError, adminV1, fromStatus, groupsV1, logsV1, logV1, manyLogsV1 } from '@commitlog/api';
 import { caller } from '@commitlog/broker/test/test-broker.js';
+import { TestMember } from '@commitlog/groups/test/member.js';
 import { errorCodes } from '@commitlog/kafka';
 import { encodeBatch, nullHeader } from '@commitlog/record';
 import { DiskBudget } from '@commitlog/replicated-log';
 import {
+  addPartitionsToTxnV3,
   deleteGroupsV2,
   describeGroupsV5,
   findCoordinatorV4,
@@ -24,6 +26,7 @@ import {
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Agent } from '../../src/index.js';
 import { sessionOn } from '../kafka/clients.js';
+import { type Change, changes, lists } from './schedule-ways.js';
 import { type SecureCluster, secureCluster, until } from './secure-cluster.js';
 import { accepted, appends, HttpError, positionsOf, reads, type Target } from './ways.js';
 
@@ -571,6 +574,216 @@ describe.each([0, 1, 2, 3])('node %i', (at) => {
   });
 });
 
+describe('a schedule', () => {
+  const [later, yearly] = [{ at: '2090-01-01T00:00Z' }, { cron: '0 0 1 1 *' }];
+  /** What the policy gives the subject `team`, which is too little for each of these logs. */
+  const denied = {
+    none: 'nothing',
+    first: 'one of two partitions',
+    bare: 'the name of a partitioned log',
+    plain: 'the partitions of a plain log',
+    holed: 'all partitions, but denies one',
+  };
+  const kept = { id: 'kept', timing: yearly };
+  let team: SecureCluster;
+  const withToken =
+    (token: string): SecureCluster['http'] =>
+    (agent, method, url, headers, body) =>
+      cluster.http(agent, method, url, { ...headers, authorization: `Bearer ${token}` }, body);
+  const teamOn = (log: string, agent: Agent): Target => ({ ...targetOf(log, agent), cluster: team });
+  const change = (way: keyof typeof changes, target: Target, wanted: Change) =>
+    resultOf(() => changes[way](target, wanted).then(() => 'changed'));
+  const pending = (log: string) => resultOf(() => lists.ListSchedules(targetOf(log)));
+
+  beforeAll(async () => {
+    for (const log of ['none', 'plain', 'own']) await create(log);
+    for (const name of ['first', 'bare', 'holed', 'shared'])
+      await asRoot().createPartitionedLog({ name, partitions: 2, retention: undefined });
+    for (const log of [...keysOf(denied), 'own', 'shared']) await changes.HTTP(targetOf(log), kept);
+    team = {
+      ...cluster,
+      client: (target, service) => cluster.client(target, service, 'team'),
+      kafka: (agent) => cluster.kafka(agent, 'team'),
+      http: withToken(await cluster.tokenOf({ subject: 'team' })),
+    };
+  });
+
+  it.each(keysOf(changes))('is changed by %s through every node, with crons only for admin', async (way) => {
+    for (const agent of cluster.agents) {
+      const [shared, own, id] = [teamOn('shared', agent), teamOn('own', agent), way];
+      for (const [target, timing] of [
+        [shared, later],
+        [own, yearly],
+      ] as const) {
+        expect(await change(way, target, { id, timing })).toBe('changed');
+        for (const list of Object.values(lists)) expect(await list(target)).toEqual(['kept', id]);
+        expect(await change(way, target, { id })).toBe('changed');
+      }
+      for (const wanted of [{ id, timing: yearly }, { id: 'kept', timing: later }, { id: 'kept' }])
+        expect(await change(way, shared, wanted)).toBe('PERMISSION_DENIED');
+    }
+    expect([await pending('shared'), await pending('own')]).toEqual([['kept'], ['kept']]);
+  });
+
+  describe.each(Object.entries(denied))('of %s, where the policy allows %s', (log) => {
+    const name = `${log}..schedule`;
+
+    it('is not changed', async () => {
+      for (const agent of cluster.agents) {
+        for (const way of keysOf(changes))
+          expect([way, await change(way, teamOn(log, agent), { id: 'new', timing: later })]).toEqual([
+            way,
+            'PERMISSION_DENIED',
+          ]);
+      }
+      expect(await pending(log)).toEqual(['kept']);
+    });
+
+    it('is not held back by a transaction of Kafka', async () => {
+      const { connection } = await team.kafka(cluster.agents.find(({ node }) => node.system.opened?.member.isLeader)!);
+      const added = addPartitionsToTxnV3.api.async(connection, [
+        {
+          transactionalId: 'blocker',
+          producerId: 1n,
+          producerEpoch: 0,
+          verifyOnly: false,
+          topics: [{ name, partitions: [0] }],
+        },
+      ]);
+      await expect(added).rejects.toMatchObject({ errors: [{ apiCode: errorCodes.TOPIC_AUTHORIZATION_FAILED }] });
+    });
+
+    it('is not listed, read or searched', async () => {
+      for (const agent of cluster.agents) {
+        const direct = teamOn(name, agent);
+        const calls = [
+          ...keysOf(lists).map((way) => [`list by ${way}`, () => lists[way](teamOn(log, agent))] as const),
+          ...keysOf(reads).map((way) => [way, () => reads[way](direct, 1)] as const),
+          [
+            'FindKey',
+            () => team.client(agent.address, logsV1.LogsDefinition).findKey({ name, key: Buffer.from('kept') }),
+          ] as const,
+          ...[`values/${name}?key=kept`, `console/search?log=${name}`, `console/download?log=${name}`].map(
+            (url) => [url, () => accepted(team.http(agent, 'GET', `/${url}`))] as const,
+          ),
+        ];
+        for (const [way, call] of calls) {
+          // No stream has such a name.
+          const isStream = way === 'GET' || way === 'events';
+          const refusals = isStream ? ['PERMISSION_DENIED', 'LOG_NOT_FOUND'] : ['PERMISSION_DENIED'];
+          expect([way, await resultOf<unknown>(call)]).toEqual([way, expect.toBeOneOf(refusals)]);
+        }
+      }
+    });
+  });
+
+  it('has only the permissions that a token includes', async () => {
+    const limited = async (logs: string[], allow: string[]) => ({
+      ...cluster,
+      http: withToken(await cluster.tokenOf({ subject: 'root', logs, allow })),
+    });
+    const [other, partition, producer] = await Promise.all([
+      limited(['own'], ['produce', 'consume', 'admin']),
+      limited(['shared/0'], ['produce', 'consume', 'admin']),
+      limited(['shared/*'], ['produce']),
+    ]);
+    for (const agent of cluster.agents) {
+      const as = (client: SecureCluster): Target => ({ ...targetOf('shared', agent), cluster: client });
+      for (const way of ['HTTP', 'console'] as const) {
+        for (const client of [other, partition])
+          expect(await change(way, as(client), { id: 'x' })).toBe('PERMISSION_DENIED');
+        for (const client of [other, partition, producer])
+          expect(await resultOf(() => lists[way](as(client)))).toBe('PERMISSION_DENIED');
+        expect(await change(way, as(producer), { id: 'x' })).toBe('changed');
+        expect(await change(way, as(producer), { id: 'kept' })).toBe('PERMISSION_DENIED');
+      }
+    }
+  });
+
+  it.each(['Append', 'AppendMany', 'transaction', 'Kafka Produce'] as const)(
+    "refuses the scheduler's header by %s",
+    async (way) => {
+      const forged = { id: 'forged', timing: later, header: 'commitlog-scheduler' };
+      for (const agent of cluster.agents)
+        expect(await change(way, targetOf('own', agent), forged)).toBe('INVALID_REQUEST');
+    },
+  );
+
+  it.each(keysOf(appends).filter((way) => way !== 'dead letters'))('refuses an ordinary record by %s', async (way) => {
+    for (const agent of cluster.agents) {
+      const result = await resultOf<unknown>(() => appends[way](targetOf('own..schedule', agent), '10000'));
+      expect(result).toBe(way === 'POST' ? 'LOG_NOT_FOUND' : 'INVALID_REQUEST');
+    }
+  });
+
+  it('is not given to a consumer group', async () => {
+    const group = 'of-schedules';
+    const groups = cluster.client(founder.address, groupsV1.GroupsDefinition);
+    const ask = async (one: groupsV1.GroupMember) => (await groups.sync({ members: [one] })).members[0]!;
+    const named = new TestMember('named', { ask, pause }, { group, logs: ['own..schedule'] });
+    expect(fromStatus((await named.sync()).error!)).toMatchObject({ code: 'INVALID_REQUEST' });
+    const matching = new TestMember('matching', { ask, pause }, { group, logs: ['own*'] });
+    await until(() => matching.sync().then(() => matching.held.size > 0));
+    expect([...matching.held.keys()]).toEqual(['own']);
+  });
+
+  it('cannot be trimmed, changed, closed, forked or deleted, even by an administrator', async () => {
+    const log = 'own..schedule';
+    const refusal = expect.toBeOneOf(['INVALID_REQUEST', 'INVALID_LOG_NAME', 'LOG_NOT_FOUND']);
+    for (const agent of cluster.agents) {
+      const logs = cluster.client(agent.address, logsV1.LogsDefinition);
+      const post = (what: string) => () => accepted(cluster.http(agent, 'POST', `/console/${what}&log=${log}`));
+      const calls = {
+        trim: () =>
+          cluster
+            .client(agent.address, adminV1.AdminServiceDefinition)
+            .trimLog(adminV1.TrimLogRequest.fromPartial({ log, beforeOffset: 1n })),
+        TrimLog: () => logs.trimLog({ log, beforeOffset: 1n }),
+        change: () => logs.changeLog(logsV1.ChangeLogRequest.fromPartial({ log, retention: { maxAgeMs: 60_000n } })),
+        delete: () => logs.deleteLog({ log }),
+        create: () => logs.createLog({ log: 'small..schedule', retention: undefined }),
+        'console trim': post('trim-log?before=1'),
+        'console change': post('change-log?retention=1h'),
+        'console compact': post('change-log?compact=true'),
+        'console delete': post('delete-log?'),
+        close: () => send('POST', log, { 'stream-closed': 'true' }, '', agent),
+        fork: () => send('PUT', 'copied', { 'stream-forked-from': `/streams/${log}` }, '', agent),
+        'HTTP delete': () => send('DELETE', log, {}, '', agent),
+      };
+      for (const [what, call] of Object.entries(calls))
+        expect([what, await resultOf<unknown>(call)]).toEqual([what, refusal]);
+    }
+    expect((await find(log))!.settings).toEqual({ replicas: 3, retention: {} });
+    expect(await pending('own')).toEqual(['kept']);
+  });
+
+  it('takes no entry for a closed log, also if its leader has no replica of that log', async () => {
+    // With one replica each, a log and its schedule soon get different nodes.
+    let log = '';
+    await until(async () => {
+      lastValue += 1;
+      log = `shut-${lastValue}`;
+      await asRoot().createLog({ log, retention: undefined, replicas: 1 });
+      await send('POST', log, {}, two[0], cluster.agents[lastValue % 4]);
+      await changes.Append(targetOf(log), { id: 'kept', timing: later });
+      const roles = await Promise.all(
+        cluster.agents.map(async (agent) => `${await roleOf(agent, `${log}..schedule`)}, ${await roleOf(agent, log)}`),
+      );
+      return roles.includes('leader, no replica');
+    });
+    await send('POST', log, { 'stream-closed': 'true' });
+    await expect.poll(() => change('HTTP', targetOf(log), { id: 'kept', timing: later })).toBe('LOG_CLOSED');
+    for (const name of [log, 'closed']) {
+      for (const way of keysOf(changes)) {
+        const expected = way === 'console' ? 'INVALID_REQUEST' : 'LOG_CLOSED';
+        expect([way, await change(way, targetOf(name), { id: 'new', timing: later })]).toEqual([way, expected]);
+      }
+    }
+    expect(await change('HTTP', targetOf(log), { id: 'kept' })).toBe('changed');
+    expect(await pending(log)).toEqual([]);
+  });
+});
+
 describe('under a quota', () => {
   const quotas = ['append', 'read'].map((kind) => ({ kind, name: '*', limit: 10n ** 9n }));
   const uncounted: Way[] = ['console', 'console form'];
@@ -612,6 +825,13 @@ describe('under a quota', () => {
     const seen = overRate();
     expect(await resultOf(() => reads[way](targetOf('small', far), 2))).toEqual(expect.arrayContaining(two));
     expect(seen()).toEqual({ nodes: [far.address], pauses: ['read'] });
+  });
+
+  it('slows the requests for a schedule over HTTP', async () => {
+    const seen = overRate();
+    await changes.HTTP(targetOf('small', far), { id: 'slow', timing: { at: '2090-01-01T00:00Z' } });
+    await lists.HTTP(targetOf('small', far));
+    expect(seen()).toEqual({ nodes: [far.address], pauses: ['append', 'read'] });
   });
 
   it('tells a Kafka client of its pause, and shows it on other nodes', async () => {

@@ -35,10 +35,10 @@ export async function accepted(pending: Promise<IncomingMessage>) {
   return response;
 }
 
-const logOf = ({ cluster, agent }: Target) => cluster.client(agent.address, logV1.LogDefinition);
-const manyOf = ({ cluster, agent }: Target) => cluster.client(agent.address, manyLogsV1.ManyLogsDefinition);
-const groupsOf = ({ cluster, agent }: Target) => cluster.client(agent.address, groupsV1.GroupsDefinition);
-const get = ({ cluster, agent }: Target, url: string) => accepted(cluster.http(agent, 'GET', url));
+export const logOf = ({ cluster, agent }: Target) => cluster.client(agent.address, logV1.LogDefinition);
+export const manyOf = ({ cluster, agent }: Target) => cluster.client(agent.address, manyLogsV1.ManyLogsDefinition);
+export const groupsOf = ({ cluster, agent }: Target) => cluster.client(agent.address, groupsV1.GroupsDefinition);
+export const get = ({ cluster, agent }: Target, url: string) => accepted(cluster.http(agent, 'GET', url));
 const batchOf = (value: string) => encodeBatch([{ key: Buffer.from(value), value: Buffer.from(value) }]);
 const recordOf = (value: string) => logV1.Record.fromPartial({ value: Buffer.from(value) });
 const readOf = ({ log, acceptsGaps }: Target) =>
@@ -53,12 +53,12 @@ const valuesIn = (body: string): string[] =>
     ?.join('')
     .match(/\d{5}/g) ?? [];
 
-async function first<T>(responses: AsyncIterable<T>) {
+export async function first<T>(responses: AsyncIterable<T>) {
   for await (const response of responses) return response;
   throw new Error('the stream has ended without a response');
 }
 
-function requireAppended({ result }: Pick<manyLogsV1.AppendManyResponse, 'result'>) {
+export function requireAppended({ result }: Pick<manyLogsV1.AppendManyResponse, 'result'>) {
   if (result!.$case === 'error') throw fromStatus(result!.value);
 }
 
@@ -72,7 +72,7 @@ const codeOfKafka: Record<number, ApiErrorCode> = {
   [errorCodes.UNKNOWN_TOPIC_OR_PARTITION]: 'LOG_NOT_FOUND',
 };
 
-function requireNoError({ errorCode }: { readonly errorCode: number }) {
+export function requireNoError({ errorCode }: { readonly errorCode: number }) {
   if (errorCode !== 0) throw new ApiError(codeOfKafka[errorCode] ?? 'UNKNOWN', `Kafka's error ${errorCode}`);
 }
 
