@@ -431,6 +431,30 @@ tests:
         eval_time: 24m
         exp_alerts: []
 
+  - name: one schedule is stuck across a change of its leader, and another is only seconds late
+    interval: 1m
+    input_series:
+      - series: commitlog_schedule_overdue_seconds{job="a", instance="n1", log="orders"}
+        values: 0+60x4 stale
+      - series: commitlog_schedule_overdue_seconds{job="a", instance="n2", log="orders"}
+        values: _x5 300+60x5 stale
+      - series: commitlog_schedule_overdue_seconds{job="a", instance="n1", log="mails"}
+        values: 5x12
+    alert_rule_test:
+      - alertname: CommitlogScheduleOverdue
+        eval_time: 6m
+        exp_alerts: []
+      - alertname: CommitlogScheduleOverdue
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: a, log: orders }
+            exp_annotations:
+              summary: The schedule of orders is 8m 0s late
+              description: Its entries are kept. Run `commitlog cluster status` to see what it waits for.
+      - alertname: CommitlogScheduleOverdue
+        eval_time: 12m
+        exp_alerts: []
+
   - name: one node cannot archive, while another catches up despite some retries
     interval: 1m
     input_series:

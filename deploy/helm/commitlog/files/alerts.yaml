@@ -250,6 +250,16 @@ groups:
           summary: "Group {{ $labels.group }} has {{ $value }} unfinished jobs"
           description: Run `commitlog group describe` to see what it waits for, or start more workers.
 
+      # Without `instance`, so that a change of the leader does not start the five minutes again.
+      - alert: CommitlogScheduleOverdue
+        expr: max by (namespace, job, log) (commitlog_schedule_overdue_seconds) > 60
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The schedule of {{ $labels.log }} is {{ $value | humanizeDuration }} late"
+          description: Its entries are kept. Run `commitlog cluster status` to see what it waits for.
+
       - alert: CommitlogFileDescriptors
         expr: >
           process_open_fds / process_max_fds > 0.8
