@@ -68,7 +68,11 @@ export class SchedulerLogs {
         return isNeededByBackup(log);
       },
       confirmEnd: () => untilAborted(replica.confirm(), signal).then(() => replica.endOffset),
-      read: (offset, options) => replica.read({ from: { offset }, ...options, signal }),
+      async *read(offset, options) {
+        // The replica would wait for the open transaction, whose appends wait for this load.
+        if (offset === replica.stableEndOffset && !options?.follow) return;
+        yield* replica.read({ from: { offset }, ...options, signal });
+      },
       trim: (offset) => untilAborted(replica.trim(offset), signal).then(() => onScheduleTrim?.(log)),
     };
   }
