@@ -16,7 +16,10 @@ export function* batchesFrom(offset: number, bytes: Buffer): Generator<Buffer, v
  *
  * @throws Error if there is none
  */
-export async function firstStateOf(log: ScheduleLog, pause: () => Promise<void>): Promise<Schedule> {
+export async function firstStateOf(
+  log: Pick<ScheduleLog, 'firstOffset' | 'read'>,
+  pause: () => Promise<void>,
+): Promise<Schedule> {
   const { firstOffset } = log;
   if (firstOffset === 0) return new Schedule();
   const loaded = await firstSnapshotIn(log.read(firstOffset), firstOffset, pause);

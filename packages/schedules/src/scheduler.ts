@@ -204,7 +204,7 @@ export class Scheduler {
       try {
         const { snapshotOffset } = schedule;
         if (trimmedOffset >= snapshotOffset) {
-          await writeSnapshot({ schedule, log, values: this.#values, catchUp: () => this.catchUp() });
+          await writeSnapshot(rules, { schedule, log, values: this.#values, catchUp: () => this.catchUp() });
         } else if (log.isNeededByBackup) await sleep(trimAgainMs, clock, signal);
         else {
           await log.trim(snapshotOffset);

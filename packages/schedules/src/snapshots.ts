@@ -17,6 +17,8 @@ export interface SnapshotRules {
   readonly garbageBytes: number;
   /** It is also due this long after an entry has ended, so that its value is erased. */
   readonly garbageAgeMs: number;
+  /** Default: as many as fit. */
+  readonly copiesPerBatch?: number;
 }
 
 export const snapshotRules: SnapshotRules = { garbageBytes: 2 ** 20, garbageAgeMs: 12 * 3_600_000 };
@@ -34,7 +36,10 @@ export function snapshotDueMs(schedule: Schedule, rules: SnapshotRules): number 
  * missing. That does no harm: all those changes are replayed from that offset, and each has the
  * same result if it is applied again.
  */
-export async function writeSnapshot({ schedule, log, values, catchUp }: SnapshotComponents): Promise<void> {
+export async function writeSnapshot(
+  { copiesPerBatch }: SnapshotRules,
+  { schedule, log, values, catchUp }: SnapshotComponents,
+): Promise<void> {
   // The copies of an earlier attempt must not get between these.
   const producer = await Producer.open('snapshots', log);
   await catchUp();
@@ -45,7 +50,7 @@ export async function writeSnapshot({ schedule, log, values, catchUp }: Snapshot
     for (; waiting.length > 0; waiting.pop()) if (schedule.has(waiting.at(-1)!)) yield waiting.at(-1)!;
   };
   for (;;) {
-    const { entries } = firstBatchOf(pending());
+    const { entries } = firstBatchOf(pending(), copiesPerBatch);
     if (entries.length === 0) break;
     const found = await values.valuesOf(entries);
     await producer.append(
