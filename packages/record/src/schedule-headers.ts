@@ -20,7 +20,7 @@ export const deliveryHeaders = {
   id: 'commitlog-schedule-id',
   /** In ms since 1970. */
   due: 'commitlog-schedule-due',
-  /** Only on the last record of a batch: the id of the scheduler's round. */
+  /** Only on the last record of a batch: the id of the scheduler's round, and the partition. */
   round: 'commitlog-schedule-round',
 } as const;
 

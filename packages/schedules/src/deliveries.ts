@@ -110,8 +110,8 @@ export class Deliveries {
     });
     await this.#note({ kind: 'begin', round: { id, parts } });
     await allEnded(
-      batches.map(async ({ batch, outlet }) => {
-        outlet.fromOffset = await outlet.producer.append(recordsOf(batch, id));
+      batches.map(async ({ partition, batch, outlet }) => {
+        outlet.fromOffset = await outlet.producer.append(recordsOf(batch, markOf(id, partition)));
       }),
     );
     await this.#note({ kind: 'end', stored: parts.map(({ partition }) => partition) });
@@ -127,7 +127,7 @@ export class Deliveries {
     await this.#note({ kind: 'end', stored: parts.filter((_, at) => isStored[at]).map(({ partition }) => partition) });
   }
 
-  async #isStored(roundId: string, { fromOffset }: RoundPart, log: TargetLog): Promise<boolean> {
+  async #isStored(roundId: string, { partition, fromOffset }: RoundPart, log: TargetLog): Promise<boolean> {
     // From now on, the batch cannot arrive any more.
     const { lastOffset } = await Producer.open(this.#producerName, log);
     const { startOffset, endOffset } = await log.bounds();
@@ -138,7 +138,7 @@ export class Deliveries {
     for await (const { bytes } of log.read(firstOffset)) {
       for (const batch of batchesFrom(firstOffset, bytes)) {
         for (const { headers } of records(batch)) {
-          if (headerTextOf(headers, deliveryHeaders.round) === roundId) return true;
+          if (headerTextOf(headers, deliveryHeaders.round) === markOf(roundId, partition)) return true;
         }
       }
     }
@@ -184,10 +184,15 @@ function deliveryOf({ id, origin, dueMs, recurrence }: Entry, stored: Value, now
   };
 }
 
-function recordsOf(batch: readonly Delivery[], roundId: string): RecordInput[] {
+/** A handler may copy a delivery's headers to another partition, whose own batch can be missing. */
+function markOf(roundId: string, partition: number): string {
+  return `${roundId}/${partition}`;
+}
+
+function recordsOf(batch: readonly Delivery[], mark: string): RecordInput[] {
   const all = batch.map(({ record }) => record);
   const last = all.at(-1)!;
-  const header = { key: deliveryHeaders.round, value: Buffer.from(roundId) };
+  const header = { key: deliveryHeaders.round, value: Buffer.from(mark) };
   return all.with(-1, { ...last, headers: [...last.headers!, header] });
 }
 
