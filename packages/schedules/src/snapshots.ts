@@ -47,7 +47,7 @@ export async function writeSnapshot(
   const waiting = [...schedule.entries()].reverse();
   const pending = function* (): Generator<Entry, void, undefined> {
     // An entry stays in the list until the next one is requested, because it may not fit.
-    for (; waiting.length > 0; waiting.pop()) if (schedule.has(waiting.at(-1)!)) yield waiting.at(-1)!;
+    for (; waiting.length > 0; waiting.pop()) if (needsCopy(waiting.at(-1)!, schedule)) yield waiting.at(-1)!;
   };
   for (;;) {
     const { entries } = firstBatchOf(pending(), copiesPerBatch);
@@ -62,4 +62,12 @@ export async function writeSnapshot(
   }
   await producer.append([noteRecord({ kind: 'snapshot', at, round })]);
   await catchUp();
+}
+
+/**
+ * A cron needs a copy even if it has ended. Otherwise the replay would take a repeated declaration
+ * for a new entry, which the note of the last tick does not remove.
+ */
+function needsCopy(entry: Entry, schedule: Schedule): boolean {
+  return entry.recurrence !== undefined || schedule.has(entry);
 }
