@@ -215,8 +215,8 @@ export function firstBatchOf(
   const entries: Entry[] = [];
   let bytes = 0;
   for (const entry of candidates) {
-    // Each of those adds headers or fields, and repeats the id.
-    const needed = entry.bytes + 3 * entry.id.length + 128;
+    // Each of those adds headers or fields, and repeats the id. JSON escapes the tabs in a cron.
+    const needed = entry.bytes + 3 * entry.id.length + 5 * (entry.recurrence?.cron.length ?? 0) + 128;
     const isFull = entries.length === entriesMax || (entries.length > 0 && bytes + needed > batchLimits.bytes);
     if (isFull) return { entries, bytes, isAll: false };
     entries.push(entry);
