@@ -31,6 +31,7 @@ jobs:
           - { name: housekeeping, run: "pnpm sim housekeeping --seeds 100" }
           - { name: appends, run: "pnpm sim appends --seeds 100" }
           - { name: backup, run: "pnpm sim backup --seeds 100" }
+          - { name: schedules, run: "pnpm sim schedules --seeds 1000" }
           - { name: stores, run: "pnpm sim kv --seeds 100" }
           - { name: kafka-groups, run: "pnpm sim kafka-groups --seeds 100" }
           - { name: gossip, run: "pnpm sim membership --seeds 100" }

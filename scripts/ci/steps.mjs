@@ -93,6 +93,7 @@ const kvSeeds = 50;
 const driverSeeds = 300;
 const groupSeeds = 200;
 const kafkaGroupSeeds = 30;
+const scheduleSeeds = 30;
 
 /** Each takes up to a minute. So few do not reach every rare state. */
 const clusterSeeds = 1;
@@ -340,6 +341,14 @@ const unstaged = [
     isBackground: true,
   },
   {
+    name: 'schedules',
+    of: 'schedules',
+    what: 'simulated schedulers, with elections, lost requests and restores',
+    command: `${pnpm} sim schedules --seeds ${scheduleSeeds} --cores 1 --json`,
+    judged: everySeedHeld(scheduleSeeds),
+    isBackground: true,
+  },
+  {
     name: 'clusters',
     of: 'agent',
     what: 'simulated clusters with many logs, whose nodes join, leave, are drained and fail',
@@ -366,7 +375,7 @@ const unstaged = [
   {
     name: 'mutants',
     what: 'the simulations catch the planted bugs that take few seeds',
-    command: `${pnpm} sim:mutants membership journal log backup --quick --cores 1 --json`,
+    command: `${pnpm} sim:mutants membership journal log backup schedules --quick --cores 1 --json`,
     judged: everyMutantWasCaught,
     isBackground: true,
   },

@@ -20,6 +20,7 @@ const folders = {
   housekeeping: 'apps/agent/sim/housekeeping',
   appends: 'apps/client/sim/appends',
   backup: 'apps/backup/sim',
+  schedules: 'packages/schedules/sim',
 };
 const main = fileURLToPath(new URL(`../../${folders[name]}/main.ts`, import.meta.url));
 if (!Object.hasOwn(folders, name)) {

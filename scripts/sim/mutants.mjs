@@ -19,6 +19,7 @@ const simulations = [
   'housekeeping',
   'appends',
   'backup',
+  'schedules',
 ];
 const named = simulations.filter((name) => process.argv.includes(name));
 const args = process.argv.slice(2).filter((arg) => !named.includes(arg));

@@ -13,6 +13,7 @@ import { mutants as journal } from '../../packages/log/sim/journal/mutants.js';
 import { mutants as membership } from '../../packages/membership/sim/mutants/mutants.js';
 import { mutants as raft } from '../../packages/raft/sim/mutants/mutants.js';
 import { mutants as log } from '../../packages/replicated-log/sim/mutants/mutants.js';
+import { mutants as schedules } from '../../packages/schedules/sim/mutants.js';
 import { root } from '../workspace.mjs';
 
 /** `sources` is the folder that the patches refer to, as in the simulation's `main.ts`. */
@@ -28,6 +29,7 @@ const simulations = [
   { simulation: 'housekeeping', mutants: housekeeping, minimum: 2, sources: '.' },
   { simulation: 'appends', mutants: appends, minimum: 6, sources: '.' },
   { simulation: 'backup', mutants: backup, minimum: 14, sources: '.' },
+  { simulation: 'schedules', mutants: schedules, minimum: 40, sources: 'packages/schedules/src' },
   { simulation: 'everything', mutants: everything, minimum: 2, sources: '.' },
 ];
 
