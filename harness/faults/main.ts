@@ -21,9 +21,9 @@
  * second, `"failed"` and `"quietMs"`. `transactions` has `"committed"`, `"aborted"`, `"unknown"`,
  * `"torn"`, `"abortedRead"` and `"hanging"`. `everything` lasts for --seconds, by default 300, and
  * has `"seed"`, `"actions"`, `"records"`, `"lost"`, `"duplicated"`, `"skipped"`, `"withoutEffect"`,
- * `"failedCommands"`, `"stuck"`, `"checkedPoints"` and `"impossiblePoints"`. If one of these seven
- * runs alone, its figures are at the top level too, where `everything` has its count of `"skipped"`
- * instead of the list.
+ * `"failedCommands"`, `"stuck"`, `"early"`, `"checkedPoints"` and `"impossiblePoints"`. If one of
+ * these seven runs alone, its figures are at the top level too, where `everything` has its count of
+ * `"skipped"` instead of the list.
  */
 
 import { mkdtemp } from 'node:fs/promises';

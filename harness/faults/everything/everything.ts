@@ -19,6 +19,7 @@ import { orders } from './actors/orders.js';
 import { payments } from './actors/payments.js';
 import { previews } from './actors/previews.js';
 import { quotas } from './actors/quotas.js';
+import { reminders } from './actors/reminders.js';
 import { restorePoints } from './actors/restore-points.js';
 import { tickets } from './actors/tickets.js';
 import { workers } from './actors/workers.js';
@@ -45,6 +46,7 @@ const actors: Record<string, Actor> = {
   workers,
   chain,
   tickets,
+  reminders,
   backups,
   restorePoints,
   quotas,

@@ -9,11 +9,13 @@ import { Ledger, type Numbered } from '../../load/ledger.js';
  *    `lost` if it is missing or out of order. A second copy, an aborted record and a repeat that
  *    the manual does not allow are `duplicated`.
  * 2. No reader or group skips a record without being told: `skipped`.
- * 3. A command that succeeds has had its effect: `withoutEffect`.
+ * 3. A command that succeeds has had its effect, and no handler of a paused group runs:
+ *    `withoutEffect`.
  * 4. On a healthy cluster, every valid command succeeds in time (`failedCommands`), and all
  *    programs keep running and catch up (`stuck`).
  * 5. Each restore point that is called a cut is a state that the cluster had: `impossiblePoints`.
  *    See `point-rules.ts`.
+ * 6. No scheduled record is delivered `early`. `schedule-rules.ts` applies the other rules to them.
  */
 export const faults = [
   'lost',
@@ -23,6 +25,7 @@ export const faults = [
   'failedCommands',
   'stuck',
   'impossiblePoints',
+  'early',
 ] as const;
 export type Fault = (typeof faults)[number];
 
@@ -113,6 +116,18 @@ export class PromisedLog {
   }
 }
 
+/** A call that sets or cancels an entry. Times are in ms since 1970. */
+export interface ScheduleChange {
+  /** The id of the entry, and the number of earlier changes to it. A delivery has this value. */
+  readonly value: Numbered;
+  /** Absent for a cancellation. */
+  readonly dueMs?: number | undefined;
+  readonly sentMs: number;
+  /** Absent while the outcome is unknown, and if it was refused. */
+  acknowledgedMs?: number | undefined;
+  isRefused?: boolean;
+}
+
 /** Knows what the manual has promised each user, and counts the promises that were broken. */
 export class Model {
   readonly counts: Record<Fault, number> = {
@@ -123,6 +138,7 @@ export class Model {
     failedCommands: 0,
     stuck: 0,
     impossiblePoints: 0,
+    early: 0,
   };
   /** Number of restore points that were judged by rule 5. */
   checkedPoints = 0;
@@ -134,6 +150,10 @@ export class Model {
   readonly payments: PromisedLog = new PromisedLog('payments');
   /** Plain. Other logs and a cursor depend on its records. */
   readonly tickets: PromisedLog = new PromisedLog('tickets');
+  /** In the order in which they were sent. */
+  readonly scheduleChanges: ScheduleChange[] = [];
+  /** From the return of `group pause` until `group resume` is started. */
+  readonly pausedGroups: Set<string> = new Set();
   readonly #note: (line: string) => void;
   readonly #reported: Fault[] = [];
   #isOver = false;
@@ -149,6 +169,11 @@ export class Model {
     this.#note(`${fault}: ${text}`);
     this.#reported.push(fault);
     if (this.#reported.filter((each) => each === fault).length <= printedMax) console.log(`${fault}: ${text}`);
+  }
+
+  /** Call this while a handler of a group runs. */
+  noteHandler(group: string, record: Numbered): void {
+    if (this.pausedGroups.has(group)) this.report('withoutEffect', `${group} is paused, but handles ${idOf(record)}`);
   }
 
   /** Ignores all later findings. */

@@ -1,5 +1,6 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Commitlog } from '@commitlog/client';
 import type { SeededRandom } from '@commitlog/simulation';
 import { runCommand } from '../../../cluster/command-line.js';
 import { clusterName, ProcessCluster } from '../../../cluster/process-cluster.js';
@@ -8,7 +9,13 @@ import type { Numbered } from '../../../load/ledger.js';
 import { pause } from '../../../load/load.js';
 import type { Part, World } from '../actor.js';
 import { patienceMs } from '../model.js';
-import { brokenRulesOf, type Point, type RestoredState, readState } from '../point-rules.js';
+import { brokenRulesOf, type Point, readState } from '../point-rules.js';
+import { changesAt, judgeSchedule } from '../schedule-rules.js';
+
+interface StoredPoint extends Point {
+  /** When its backup began, in ms since 1970. */
+  readonly beganMs: number;
+}
 
 /** Apart from the scheduled backup, whose `--keep-within` removes the points before their check. */
 const place = 'all-points';
@@ -20,17 +27,18 @@ const delayMsMax = 1500;
 /** Begins a backup with each fault. At the end, restores some points and judges them by rule 5. */
 export async function restorePoints(world: World, random: SeededRandom): Promise<Part> {
   const { cluster, model, operator, note } = world;
-  const points: Point[] = [];
+  const points: StoredPoint[] = [];
   let running: Promise<void> | undefined;
   let failure: string | undefined = 'no backup has run';
 
   const backUp = async (): Promise<void> => {
     const owed = model.tickets.ledger.records('acknowledged');
+    const beganMs = Date.now();
     note(`commitlog backup ${place}`);
     try {
       const { point: time, isCut } = JSON.parse(await operator.ask(['backup', place, '--json']));
       note(`commitlog backup ${place} has stored the point ${time}`);
-      if (isCut) points.push({ time, owed });
+      if (isCut) points.push({ time, owed, beganMs });
       else model.report('withoutEffect', `a backup has exited with 0, but its point ${time} is not a cut`);
       failure = undefined;
     } catch (error) {
@@ -60,21 +68,30 @@ export async function restorePoints(world: World, random: SeededRandom): Promise
 }
 
 /** The restored cluster of a wrong point stays in the directory of the run. */
-async function judgePoint({ cluster, model, note }: World, point: Point): Promise<void> {
-  const { time } = point;
+async function judgePoint({ cluster, model, note }: World, point: StoredPoint): Promise<void> {
+  const { time, beganMs } = point;
   const dir = join(cluster.dir, `restored-${Date.parse(time)}`);
   note(`restoring the point ${time}`);
-  const state = await restore(join(cluster.dir, place), time, dir);
-  const broken = brokenRulesOf(state, point);
+  const changes = changesAt(model.scheduleChanges, beganMs, Date.parse(time));
+  const [state, schedule] = await restore(join(cluster.dir, place), time, dir, (client) =>
+    Promise.all([readState(client), judgeSchedule(client, changes)]),
+  );
+  const broken = [...brokenRulesOf(state, point), ...schedule.broken];
   for (const { rule, records } of broken) model.reportRecords('impossiblePoints', `at ${time}, ${rule}`, records);
   model.checkedPoints += 1;
   const sizes = Object.entries(state.logs).map(([log, records]) => `${records.length} ${log}`);
+  sizes.push(`${schedule.delivered} deliveries`);
   note(`the point ${time} has ${sizes.join(', ')}, and the cursors ${JSON.stringify(state.cursors)}`);
   if (broken.length === 0) await rm(dir, { recursive: true });
 }
 
 /** Restores a point as a cluster of one node, and reads it. */
-async function restore(backup: string, time: string, dir: string): Promise<RestoredState> {
+async function restore<Result>(
+  backup: string,
+  time: string,
+  dir: string,
+  read: (client: Commitlog<Numbered>) => Promise<Result>,
+): Promise<Result> {
   await mkdir(join(dir, 'data'), { recursive: true });
   const restored = await ProcessCluster.create({ dir, nodes: 1 });
   try {
@@ -82,7 +99,7 @@ async function restore(backup: string, time: string, dir: string): Promise<Resto
     await runCommand(restored, [...args, '--at', time], { kill: AbortSignal.timeout(patienceMs) });
     await restored.startAll();
     await using client = await connectSdk(restored, { deadlineMs: patienceMs });
-    return await readState(client.withCodec((await loadSdk()).json<Numbered>()));
+    return await read(client.withCodec((await loadSdk()).json<Numbered>()));
   } finally {
     await restored.stop();
   }

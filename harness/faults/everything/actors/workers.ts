@@ -6,6 +6,7 @@ import type { Numbered } from '../../../load/ledger.js';
 import { pause } from '../../../load/load.js';
 import type { Part, World } from '../actor.js';
 import { idOf } from '../model.js';
+import { pauseAndResume } from '../pauses.js';
 import { stableRecordsOf } from '../programs.js';
 
 const group = 'billing';
@@ -32,7 +33,7 @@ interface Job {
   finishedMs?: number | undefined;
 }
 
-/** Workers that share the keys of `orders`, with retries, dead letters, seeks and deployments. */
+/** Workers that share the keys of `orders`, with retries, dead letters, seeks and pauses. */
 export async function workers(world: World): Promise<Part> {
   const team = new Team(world, await loadSdk());
   for (let count = 0; count < workerCount; count += 1) await team.add();
@@ -42,6 +43,11 @@ export async function workers(world: World): Promise<Part> {
       { name: 'deployment', everyMs: 15_000, run: (random) => team.deploy(random) },
       { name: 'seek', everyMs: 20_000, run: (random) => turns.take(() => team.seek(random)) },
       { name: 'replay', everyMs: 60_000, run: () => turns.take(() => team.replay()) },
+      {
+        name: `pause ${group}`,
+        everyMs: 30_000,
+        run: (random) => turns.take(() => pauseAndResume(world, group, random)),
+      },
     ],
     finish: () => team.finish(),
   };
@@ -179,6 +185,7 @@ class Team {
     const { model } = this.#world;
     const { record } = delivery;
     const [id, nowMs] = [idOf(record), performance.now()];
+    model.noteHandler(group, record);
     const earlier = this.#jobs.get(id);
     const fault = this.#delivered.note(record);
     if (fault === 'reordered') model.reportRecords('skipped', 'the workers got later jobs before', [record]);
