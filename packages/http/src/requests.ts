@@ -193,7 +193,7 @@ export function parameterBytesOf({ url }: FastifyRequest, name: 'key' | 'id'): B
 }
 
 /** @param text with one character for each byte. @throws HttpError 400 */
-export function decodeKey(field: string, text: string): Buffer {
+function decodeKey(field: string, text: string): Buffer {
   if (/%(?![\da-f]{2})/i.test(text) || !isUtf8(Buffer.from(text, 'latin1'))) {
     throw new HttpError(400, `${field} must be percent-encoded, as by encodeURIComponent: write "%" as %25`);
   }
