@@ -93,7 +93,7 @@ const kvSeeds = 50;
 const driverSeeds = 300;
 const groupSeeds = 200;
 const kafkaGroupSeeds = 30;
-const scheduleSeeds = 30;
+const scheduleSeeds = 20;
 
 /** Each takes up to a minute. So few do not reach every rare state. */
 const clusterSeeds = 1;

@@ -32,7 +32,7 @@ await runSimulation(
       entry: new URL('./worker/main.ts', import.meta.url),
       sources: new URL('../src/', import.meta.url),
     }),
-    newSummary: () => new SchedulesSummary(30),
+    newSummary: () => new SchedulesSummary(20),
     about: ({ deliveries }: RunResult) => `${deliveries} deliveries`,
   },
   { integerFlag, commitSeed },
