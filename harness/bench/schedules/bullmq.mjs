@@ -3,9 +3,9 @@ import { createRequire } from 'node:module';
 import { handlers, serveSchedules, value } from './workload.mjs';
 
 const [directory, address] = process.argv.slice(2);
-const require = createRequire(`${directory}/`);
-const { Queue, Worker } = require('bullmq');
-const { Redis } = require('ioredis');
+const installed = createRequire(`${directory}/`);
+const { Queue, Worker } = installed('bullmq');
+const { Redis } = installed('ioredis');
 const connection = new Redis(`redis://${address}`, { maxRetriesPerRequest: null });
 const defaultJobOptions = { removeOnComplete: true };
 
