@@ -219,7 +219,7 @@ export const mutants: readonly Mutant[] = [
     name: 'declaration-keeps-cache',
     trap: 'a cron is delivered with the cached value of its earlier declaration',
     isRare: true,
-    patches: [{ file: 'schedule.ts', find: 'this.#noteGarbage(known, offset);', replace: '' }],
+    patches: [{ file: 'schedule.ts', find: 'this.onObsolete(known);', replace: '' }],
   },
   {
     name: 'outdated-copy-wins',

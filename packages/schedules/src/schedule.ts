@@ -1,4 +1,13 @@
-import { appendTimeOf, nextOffsetOf, type RecordHeader, type RecordView, records } from '@commitlog/record';
+import {
+  appendTimeOf,
+  baseOffsetOf,
+  countOf,
+  isBlank,
+  nextOffsetOf,
+  type RecordHeader,
+  type RecordView,
+  records,
+} from '@commitlog/record';
 import { BTreeEx } from 'sorted-btree/extended/index.js';
 import { type Change, changeOf, sizeOf } from './changes.js';
 import { isSameRecurrence, type Recurrence } from './cron.js';
@@ -22,6 +31,9 @@ export interface Entry extends DuePlace {
   bytes: number;
   readonly recurrence: Recurrence | undefined;
 }
+
+/** A guess, because a reader gets only a blank in their place. */
+const abortedRecordBytes = 256;
 
 /** The state that follows from the records of a schedule log. It does no I/O. */
 export class Schedule {
@@ -103,6 +115,10 @@ export class Schedule {
 
   apply(batch: Buffer): void {
     this.#timeMs = appendTimeOf(batch);
+    if (isBlank(batch)) {
+      this.#logBytes += countOf(batch) * abortedRecordBytes;
+      this.#noteGarbage(baseOffsetOf(batch));
+    }
     for (const record of records(batch)) {
       const { headers } = record;
       const note = noteOf(record, headers);
@@ -130,7 +146,8 @@ export class Schedule {
     const known = this.#byId.get(change.id);
     if (change.kind === 'set' && known !== undefined && isSameRecurrence(change.recurrence, known.recurrence)) {
       // Each process may declare a cron at its start, so that must not move the next tick.
-      this.#noteGarbage(known, offset);
+      this.#noteGarbage(offset);
+      this.onObsolete(known);
       this.#move(known, offset, bytes);
       return;
     }
@@ -194,13 +211,13 @@ export class Schedule {
     this.#byId.delete(entry.id);
     this.#byDue.delete(entry);
     this.liveBytes -= entry.bytes;
-    this.#noteGarbage(entry, offset);
+    this.#noteGarbage(offset);
+    this.onObsolete(entry);
   }
 
-  #noteGarbage(entry: Entry, offset: number): void {
+  #noteGarbage(offset: number): void {
     this.garbageSinceMs ??= this.#timeMs;
     this.#lastGarbage = { offset, timeMs: this.#timeMs };
-    this.onObsolete(entry);
   }
 }
 
