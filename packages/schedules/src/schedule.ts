@@ -109,7 +109,7 @@ export class Schedule {
   /** Adds an entry of the snapshot with which this state begins. */
   load({ origin, dueMs, recurrence }: Copy, record: RecordView, headers: readonly RecordHeader[]): void {
     const bytes = sizeOf(record, headers);
-    this.#add({ id: record.key!.toString(), origin, dueMs, offset: record.offset, bytes, recurrence });
+    this.#add({ id: record.key!.toString(), origin, dueMs, offset: unboxed(record.offset), bytes, recurrence });
     this.#logBytes += bytes;
   }
 
@@ -142,7 +142,7 @@ export class Schedule {
       if (!(error instanceof RangeError)) throw error;
       change = { kind: 'cancel', id: record.key?.toString() ?? '' };
     }
-    const { offset } = record;
+    const offset = unboxed(record.offset);
     const known = this.#byId.get(change.id);
     if (change.kind === 'set' && known !== undefined && isSameRecurrence(change.recurrence, known.recurrence)) {
       // Each process may declare a cron at its start, so that must not move the next tick.
@@ -203,7 +203,7 @@ export class Schedule {
 
   #move(entry: Entry, offset: number, bytes: number): void {
     this.liveBytes += bytes - entry.bytes;
-    entry.offset = offset;
+    entry.offset = unboxed(offset);
     entry.bytes = bytes;
   }
 
@@ -240,6 +240,11 @@ export function firstBatchOf(
     bytes += needed;
   }
   return { entries, bytes, isAll: true };
+}
+
+/** The same number. V8 stores a small integer inside its object, and a double in 16 more bytes. */
+function unboxed(offset: number): number {
+  return offset < 2 ** 31 ? offset | 0 : offset;
 }
 
 function compareDue(one: DuePlace, other: DuePlace): number {
