@@ -180,6 +180,11 @@ test('the first append creates a log, if the servers allow it', async () => {
     await creating.log('shops/newer').append('coffee');
     expect(await valuesOf(log)).toEqual(['tea']);
     expect(await listed(creating.logs.list({ prefix: 'shops/' }))).toEqual(['shops/new', 'shops/newer']);
+    // A client that has scheduled a record looks up this name in the background.
+    await expect(valuesOf(creating.log('later..schedule'))).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+    expect(await listed(creating.logs.list({ prefix: 'later' }))).toEqual([]);
+    await creating.log('later').schedule('milk', { after: '1h' });
+    expect(await listed(creating.logs.list({ prefix: 'later' }))).toEqual(['later']);
   } finally {
     await small.stop();
   }

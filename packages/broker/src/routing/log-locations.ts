@@ -1,5 +1,5 @@
-import { ApiError, requireLogName } from '@commitlog/api';
-import type { CatalogEntry } from '@commitlog/catalog';
+import { ApiError, requireLogName, scheduleTargetOf } from '@commitlog/api';
+import type { CatalogEntry, CatalogLog } from '@commitlog/catalog';
 import { groupOf, logsPerTurn, parsePartition, preferredLeader } from '@commitlog/catalog';
 import { nodeOf } from '@commitlog/raft';
 import { type Clock, Pace, type Timer } from '@commitlog/runtime';
@@ -87,16 +87,23 @@ class Search {
     const entry = (await this.#find(name)) ?? (await this.#with.router.createSchedule(name, this.#caller));
     if (entry !== undefined && entry.log.state !== 'created') return this.#locationOf(entry);
     if (entry === undefined && !this.#with.router.wouldCreate(name, this.#caller)) throw await this.#missingLog(name);
-    const reserved = entry === undefined && (await reservedName(name, this.#logs.catalog));
+    const reserved = entry === undefined && (await reservedName(scheduleTargetOf(name) ?? name, this.#logs.catalog));
     if (reserved) throw reserved;
     // Nothing was appended yet. Without the permission, the append itself is refused.
     if (!isForAppend || !mayUse(name, ['produce'])) return nowhere;
     const { catalog } = this.#logs;
     const activate = async (): Promise<CatalogEntry> => {
-      const { id } = entry?.log ?? (await catalog.create(name, {}));
+      const { id } = entry?.log ?? (await this.#create(name));
       return await catalog.activate(id);
     };
     return this.#locationOf(await this.#soon(activate));
+  }
+
+  async #create(name: string): Promise<CatalogLog> {
+    const { catalog } = this.#logs;
+    const target = scheduleTargetOf(name);
+    const created = await catalog.create(target ?? name, {});
+    return target === undefined ? created : await catalog.openSchedule(created.id);
   }
 
   /**

@@ -140,18 +140,17 @@ export class LogRouter {
 
   /** As `createSchedule`. Only the first node knows the permissions of the caller. */
   async createSchedule(name: string, caller: Caller): Promise<CatalogEntry | undefined> {
-    const { logs, createsLogs } = this.#with;
     if (caller.timesForwarded > 0) return undefined;
-    return await createSchedule(name, new Permissions(caller), { catalog: logs.catalog, createsTarget: createsLogs });
+    return await createSchedule(name, new Permissions(caller), this.#with.logs.catalog);
   }
 
   /**
    * Whether an append to a log that does not exist creates it. Only the first node does that,
-   * because it knows the permissions of the caller.
+   * because it knows the permissions of the caller. An append to a schedule log creates its target.
    */
   wouldCreate(name: string, { timesForwarded, mayUse }: Caller): boolean {
     const { createsLogs = false } = this.#with;
-    return createsLogs && timesForwarded === 0 && scheduleTargetOf(name) === undefined && mayUse(name, ['produce']);
+    return createsLogs && timesForwarded === 0 && mayUse(scheduleTargetOf(name) ?? name, ['produce']);
   }
 
   /**
@@ -173,7 +172,8 @@ export class LogRouter {
     } catch (error) {
       // A new log would not have the wanted id.
       if (!isMissing(error) || wanted?.logId !== undefined || !this.wouldCreate(name, caller)) throw error;
-      await withCatalog(() => logs.catalog.create(name, {}, {}, { signal: caller.signal }), name);
+      const missing = scheduleTargetOf(name) ?? name;
+      await withCatalog(() => logs.catalog.create(missing, {}, {}, { signal: caller.signal }), missing);
       found = await this.locate(name, caller, wanted);
     }
     if (found.log.state !== 'created') return found;

@@ -43,8 +43,7 @@ export class NameResolver {
   /** As {@link find}, but a denial is thrown and audited, and a producer creates a schedule log. */
   async resolve(name: string, freshness: Freshness): Promise<NamedLogs | undefined> {
     const owner =
-      (await this.ownerOf(name, freshness)) ??
-      (await createSchedule(name, this.#permissions, { catalog: this.#catalog }))?.log;
+      (await this.ownerOf(name, freshness)) ?? (await createSchedule(name, this.#permissions, this.#catalog))?.log;
     try {
       this.#permissions.requireKnown(name, owner);
     } catch (error) {

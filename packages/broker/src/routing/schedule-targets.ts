@@ -59,20 +59,18 @@ export async function requireTarget(
 /**
  * Creates a missing schedule log at its first use by a producer.
  *
- * @param createsTarget whether a missing target is created too, as an append to it would do
  * @returns `undefined` for another name, a missing target, or a caller that is no producer
  * @throws ApiError `PERMISSION_DENIED`, and if the target cannot have a schedule
  */
 export async function createSchedule(
   name: string,
   permissions: Permissions,
-  { catalog, createsTarget = false }: { readonly catalog: Catalog; readonly createsTarget?: boolean | undefined },
+  catalog: Catalog,
 ): Promise<CatalogEntry | undefined> {
   const targetName = scheduleTargetOf(name);
   if (targetName === undefined || !permissions.may('produce', name)) return undefined;
   return await withCatalog(async () => {
-    let target = await findTarget(targetName, catalog);
-    if (createsTarget && permissions.may('produce', targetName)) target ??= await catalog.create(targetName, {});
+    const target = await findTarget(targetName, catalog);
     if (target === undefined) return undefined;
     permissions.requireAll('produce', target);
     await catalog.openSchedule(target.id);
