@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import { type logsV1, partitionName, type RestoreCalls } from '@commitlog/api/client';
+import { type logsV1, partitionName, type RestoreCalls, scheduleNameOf } from '@commitlog/api/client';
 import { hasErrorCode } from '@commitlog/runtime';
 import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition } from '../connection/any-server.js';
 import type { ClientScope } from '../connection/scopes.js';
@@ -220,6 +220,7 @@ export class LogsClient implements Logs {
     // A new log with this name refuses the producers of this one. After an attempt without a
     // response, that refusal would leave the outcome of an append unknown.
     this.#scope.doubtProducers(name);
+    this.#scope.doubtProducers(scheduleNameOf(name));
     for (let at = 0; at < (deleted.partitions ?? 0); at += 1) this.#scope.doubtProducers(partitionName(name, at));
     return deleted;
   }

@@ -43,6 +43,7 @@ describe('logs of a cluster', () => {
       for (const value of ['old', 'new']) {
         await client.logs.create(name, shape);
         await client.log(shape.partitions ? `${name}/1` : name).append(value);
+        await client.log(name).schedule(value, { after: '1h' });
         await client.logs.delete(name);
         await client.logs.purge(name);
       }
