@@ -53,15 +53,23 @@ export class PartitionedView<T> implements PartitionedLog<T> {
   }
 
   schedule(value: T, options: ScheduleOptions): Promise<{ readonly id: string }> {
-    return this.#whole.schedule(value, options);
+    return this.#change((whole) => whole.schedule(value, options));
   }
 
   cancel(id: string, options?: Pick<ScheduleOptions, 'signal'>): Promise<void> {
-    return this.#whole.cancel(id, options);
+    return this.#change((whole) => whole.cancel(id, options));
   }
 
   schedules(options?: SchedulesOptions): AsyncIterable<ScheduleEntry<T>> {
     return this.#whole.schedules(options);
+  }
+
+  #change<Result>(change: (whole: LogHandle<T>) => Promise<Result>): Promise<Result> {
+    try {
+      return change(this.#whole);
+    } catch (error) {
+      return this.#log.client.handOut(Promise.reject(error));
+    }
   }
 
   /** All partitions share one schedule. */

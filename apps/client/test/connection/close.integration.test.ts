@@ -31,3 +31,11 @@ test('a client accepts no appends while it waits for its other logs', async () =
   await closing;
   expect(await other).toMatchObject({ offset: 0 });
 });
+
+test('a partitioned log of a closed client rejects schedule and cancel, and does not throw', async () => {
+  const client = await open();
+  const log = await client.partitioned('reminders', 2);
+  await client.close();
+  await expect(log.schedule('late', { after: '1h' })).rejects.toMatchObject({ code: 'CLOSED' });
+  await expect(log.cancel('late')).rejects.toMatchObject({ code: 'CLOSED' });
+});
