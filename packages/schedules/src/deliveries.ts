@@ -28,12 +28,17 @@ interface Outlet {
   readonly producer: Producer;
   /** All deliveries so far are before this offset. */
   fromOffset: number;
+  /** Whether the log was closed when the producer was opened. That is permanent. */
+  readonly isClosed: boolean;
 }
 
 interface Delivery {
   readonly entry: RoundEntry;
   readonly record: RecordInput;
 }
+
+/** No round has begun, because all its batches would be refused. */
+class ClosedTarget extends Error {}
 
 const largeRoundBytes = 64 * 1024;
 
@@ -70,6 +75,7 @@ export class Deliveries {
       await this.#settle(schedule.round);
       return false;
     } catch (error) {
+      if (error instanceof ClosedTarget) throw error;
       // A batch may still be on its way, and another scheduler may have run rounds.
       this.#notes = undefined;
       this.#outlets.clear();
@@ -104,6 +110,10 @@ export class Deliveries {
         return { partition, batch, outlet: await this.#outletOf(await target.log(partition)) };
       }),
     );
+    // Otherwise each attempt would write notes, and those would cause snapshots without end.
+    if (batches.every(({ outlet }) => outlet.isClosed)) {
+      throw new ClosedTarget('the log is closed, so it takes no deliveries: cancel the entries');
+    }
     const id = random.bytes(12).toHex();
     const parts = batches.map(({ partition, batch, outlet }) => {
       return { partition, fromOffset: outlet.fromOffset, entries: batch.map(({ entry }) => entry) };
@@ -149,7 +159,8 @@ export class Deliveries {
     const known = this.#outlets.get(log.id);
     if (known !== undefined) return known;
     const producer = await Producer.open(this.#producerName, log);
-    const outlet = { producer, fromOffset: (await log.bounds()).endOffset };
+    const { endOffset, isClosed = false } = await log.bounds();
+    const outlet = { producer, fromOffset: endOffset, isClosed };
     this.#outlets.set(log.id, outlet);
     return outlet;
   }

@@ -38,7 +38,7 @@ export interface ScheduleLog extends WritableLog {
 export interface TargetLog extends WritableLog {
   readonly id: string;
   /** With all acknowledged records. Fails if the name belongs to a log with another id. */
-  bounds(): Promise<{ readonly startOffset: number; readonly endOffset: number }>;
+  bounds(): Promise<{ readonly startOffset: number; readonly endOffset: number; readonly isClosed?: boolean }>;
   /** Reads all acknowledged records from an offset on, also behind open transactions. */
   read(fromOffset: number): Slices;
 }

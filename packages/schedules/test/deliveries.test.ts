@@ -34,3 +34,18 @@ it('has removed the delivered entries when a round returns', async () => {
   await test.deliver();
   expect(test.schedule.size).toBe(0);
 });
+
+it('writes nothing while all due entries belong to a closed partition', async () => {
+  const test = new TestSchedule();
+  const closed = test.partitions[1]!;
+  test.closed.add(closed);
+  test.append(due('a'));
+  await expect(test.deliver()).rejects.toThrow('is closed');
+  const countBatches = () => [test.log.batches.length, closed.batches.length];
+  const before = countBatches();
+  await expect(test.deliver()).rejects.toThrow('is closed');
+  expect(countBatches()).toEqual(before);
+  test.append(due('d'));
+  await expect(test.deliver()).rejects.toThrow('is closed');
+  expect(test.delivered).toEqual(['d']);
+});

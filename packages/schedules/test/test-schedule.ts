@@ -28,6 +28,8 @@ export class TestSchedule {
   readonly log = new ModelLog('schedule', this.#world);
   readonly partitions = [0, 1].map((index) => new ModelLog(`orders/${index}`, this.#world));
   readonly schedule = new Schedule();
+  /** The partitions that take no more records. */
+  readonly closed = new Set<ModelLog>();
   /** Called before each append of the scheduler. It may throw. */
   onAppend: (log: ModelLog) => void | Promise<void> = () => {};
   /** Called when a round looks up its target. */
@@ -99,9 +101,10 @@ export class TestSchedule {
       openProducer: async (name) => log.openProducer(name, 1),
       append: async (batch) => {
         await this.onAppend(log);
+        if (this.closed.has(log)) throw new Error('the log is closed');
         return { baseOffset: baseOffsetOf(log.append(batch)) };
       },
-      bounds: async () => ({ startOffset: log.firstOffset, endOffset: log.endOffset }),
+      bounds: async () => ({ startOffset: log.firstOffset, endOffset: log.endOffset, isClosed: this.closed.has(log) }),
       async *read(offset) {
         if (offset < log.firstOffset) throw new Error(`the offset ${offset} is trimmed`);
         for (const bytes of log.stableFrom(offset)) yield { bytes };
