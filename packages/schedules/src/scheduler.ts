@@ -141,16 +141,13 @@ export class Scheduler {
   }
 
   async #replay({ follow }: { readonly follow: boolean }): Promise<void> {
-    const { log, clock, signal } = this.#with;
+    const { log, clock } = this.#with;
     const { schedule } = this;
-    let bytesSincePause = 0;
     for await (const { bytes } of log.read(schedule.nextOffset, { follow })) {
+      // The node first acknowledges these records, and does its other work during a long replay.
+      await sleep(0, clock);
       for (const batch of batchesFrom(schedule.nextOffset, bytes)) schedule.apply(batch);
       this.#applied.ring();
-      bytesSincePause += bytes.length;
-      if (bytesSincePause < 2 ** 19) continue;
-      bytesSincePause = 0;
-      await sleep(0, clock, signal);
     }
     if (follow) throw new Error('the read of the schedule has ended');
   }

@@ -17,6 +17,7 @@ export interface CallMoment {
   readonly random: Random;
 }
 
+const timingNames = ['after', 'at', 'cron'] as const;
 const ownHeaders: ReadonlySet<string> = new Set([...Object.values(scheduleHeaders), nullHeader]);
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */
@@ -64,7 +65,8 @@ export function changeRecordOf<T>(
 }
 
 function timingHeadersOf({ after, at, cron, timeZone }: ScheduleTiming, nowMs: number): RecordHeader[] {
-  const given = Object.entries({ after, at, cron }).flatMap(([name, value]) => (value === undefined ? [] : name));
+  const timing = { after, at, cron };
+  const given = timingNames.filter((name) => timing[name] !== undefined);
   if (given.length !== 1) {
     const found = given.length === 0 ? 'none' : given.join(' and ');
     throw invalidCall(`schedule: expected one of after, at and cron, as in { after: '24h' }, got ${found}`);
