@@ -1,8 +1,8 @@
-import { baseOffsetOf, records } from '@commitlog/record';
+import { baseOffsetOf, countOf, isBlank, records } from '@commitlog/record';
 import { sizeOf } from '../src/changes.js';
 import { noteOf } from '../src/notes.js';
 import { firstStateOf } from '../src/replay.js';
-import { Schedule } from '../src/schedule.js';
+import { abortedRecordBytes, Schedule } from '../src/schedule.js';
 import { tokenOf } from './ledger.js';
 import type { ModelLog } from './model-log.js';
 import type { World } from './world.js';
@@ -55,8 +55,10 @@ export class LoadedState {
 
 /** The size of the records from an offset on, as a scheduler counts it. */
 export function storedBytesOf(log: ModelLog, offset: number): number {
-  const stored = log.stableFrom(offset).flatMap((batch) => [...records(batch)]);
-  return stored.reduce((sum, record) => sum + sizeOf(record, record.headers), 0);
+  const batches = log.stableFrom(offset);
+  const aborted = batches.reduce((sum, batch) => sum + (isBlank(batch) ? countOf(batch) : 0), 0);
+  const stored = batches.flatMap((batch) => [...records(batch)]);
+  return stored.reduce((sum, record) => sum + sizeOf(record, record.headers), aborted * abortedRecordBytes);
 }
 
 /** Whether a log has copies that the end of their snapshot does not follow. */

@@ -33,7 +33,7 @@ export interface Entry extends DuePlace {
 }
 
 /** A guess, because a reader gets only a blank in their place. */
-const abortedRecordBytes = 256;
+export const abortedRecordBytes = 256;
 
 /** The state that follows from the records of a schedule log. It does no I/O. */
 export class Schedule {
