@@ -568,6 +568,9 @@ importers:
       '@commitlog/simulation':
         specifier: workspace:^
         version: link:../simulation
+      fast-check:
+        specifier: 'catalog:'
+        version: 5.0.1
       tsup:
         specifier: 'catalog:'
         version: 9.0.0(jiti@2.7.0)(postcss@8.5.36)(tsx@4.23.18)(typescript@7.1.2)(yaml@2.9.1)

@@ -2,7 +2,7 @@ import { generationOf, homesOf, type PartitionLayout, type RecordPlace } from '.
 
 /*
  * After a growth, the records of a key are in several partitions, and each is trimmed by itself. So
- * a key can lose its newest record and keep an older one. Logs have no index of keys, so offsets
+ * a key can lose its newest record and keep an older one. Logs have no list of keys, so offsets
  * can only tell that this may have happened.
  */
 

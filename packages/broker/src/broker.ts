@@ -9,6 +9,7 @@ import type { CheckedKeys } from './calls/read-types.js';
 import { Rates, type RatesComponents } from './quotas/rates.js';
 import { Throttle, type Traffic } from './quotas/throttle.js';
 import { HiddenValues, type HiddenValuesComponents } from './reads/hidden-values.js';
+import { KeyIndexes, type KeyIndexesComponents } from './reads/key-index/key-indexes.js';
 import { KeyLookups } from './reads/key-lookups.js';
 import { LogReader, type LogReaderComponents } from './reads/log-reader.js';
 import { StrayKeys } from './reads/stray-keys.js';
@@ -31,6 +32,7 @@ import { Session, type SessionComponents } from './session.js';
 export interface BrokerComponents
   extends LogRouterComponents,
     RatesComponents,
+    Pick<KeyIndexesComponents, 'keyIndexBytesMax'>,
     Pick<SchedulersComponents, 'confirmedMs' | 'isNeededByBackup' | 'onScheduleTrim'>,
     Pick<LogReaderComponents, 'catalogReplica' | 'security'> {
   /** What all nodes of the cluster can do. */
@@ -40,7 +42,7 @@ export interface BrokerComponents
   /** Tells the leader of the catalog that clients have used these logs. */
   readonly reportUse: StreamUsesComponents['report'];
   readonly random: Random;
-  /** Gets refused misplaced keys, and failed checks for them. Default: none. */
+  /** Gets problems with misplaced keys and with the indexes of keys. Default: none. */
   readonly logger?: Pick<Logger, 'warn'>;
   /** For metrics. Default: none. */
   readonly observeWait?: WaitObserver | undefined;
@@ -56,6 +58,7 @@ export class Broker {
   readonly #uses: StreamUses;
   readonly #markers: LogMarkers;
   readonly #strayKeys: StrayKeys;
+  readonly #indexes: KeyIndexes;
   readonly #placements: PlacementChecks;
   readonly #searchParts: Omit<HiddenValuesComponents, 'signal'>;
 
@@ -64,6 +67,7 @@ export class Broker {
     const routed = { ...components, router: new LogRouter(components) };
     this.#uses = new StreamUses({ clock: components.clock, report: components.reportUse });
     this.#strayKeys = new StrayKeys(routed);
+    this.#indexes = new KeyIndexes(components);
     this.#placements = new PlacementChecks({ ...routed, strayKeys: this.#strayKeys });
     const schedulers = new Schedulers({ ...components, openSession: (caller) => this.session(caller) });
     this.schedulers = schedulers;
@@ -86,7 +90,7 @@ export class Broker {
       leaders: new LogLeaders(routed),
       reader,
       times: new TimeSearches({ ...routed, reader }),
-      keys: new KeyLookups({ ...routed, reader }),
+      keys: new KeyLookups({ ...routed, reader, indexes: this.#indexes }),
       strayKeys: this.#strayKeys,
       requests: new LogRequests({ ...routed, admission, scheduleAdmission, scheduler }),
     };
@@ -139,6 +143,7 @@ export class Broker {
     this.schedulers.stop();
     this.#uses.stop();
     this.#placements.stop();
+    this.#indexes.stop();
     this.rates.stop();
   }
 }

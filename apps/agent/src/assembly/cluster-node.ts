@@ -512,6 +512,7 @@ export class ClusterNode implements ClientServices {
       rateOf: (kind, subject) => this.logs.quotas.rateOf(kind, subject),
       observeThrottle: metrics.observeThrottle,
       createsLogs: this.#configuration['auto-create'],
+      keyIndexBytesMax: this.#configuration['lookup.index-memory'],
       confirmedMs: () => clocks.reachedMs,
       isNeededByBackup: (schedule) => this.#cuts.needs(schedule),
       onScheduleTrim: (schedule) => this.#cuts.noteRun(schedule),

@@ -91,6 +91,7 @@ interface Settings {
   readonly 'small-log.max-bytes': Defaulted<number>;
   readonly 'move.rate': Defaulted<number>;
   readonly 'compaction.rate': Defaulted<number>;
+  readonly 'lookup.index-memory': Defaulted<number>;
   readonly 'archive.url': Setting<string>;
   readonly 'archive.read-memory': Defaulted<number>;
   readonly 's3.endpoint': Setting<string>;
@@ -337,6 +338,11 @@ export const settings: Settings = {
     kind: bytes(2 ** 10, 2 ** 40),
     what: 'bytes per second that compaction copies, for all logs that this node leads',
     default: '32 MiB',
+  },
+  'lookup.index-memory': {
+    kind: bytes(2 ** 20, 2 ** 32),
+    what: 'memory for the indexes of keys, which lookups in compacted logs use',
+    default: '256 MiB',
   },
   'archive.url': {
     kind: bucketUrl,

@@ -1,5 +1,5 @@
 /*
- * The current values of a compacted log. Logs have no index of keys, so each request reads back
+ * The current values of a compacted log. Logs have no list of keys, so each request reads back
  * from the ends: the first record that it meets of a key is the current one. No request continues
  * an earlier one, because compaction may have removed a tombstone between the two.
  */

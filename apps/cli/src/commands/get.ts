@@ -25,7 +25,7 @@ export function getCommand(parent: Command, invocation: Invocation): void {
     .addHelpText(
       'after',
       `
-The node reads the log backwards from its end. The exit status is 1 if the key is missing or deleted, and 4 if --max-bytes was not enough.
+A compacted log has an index of keys. The node reads any other log backwards from its end. The exit status is 1 if the key is missing or deleted, and 4 if --max-bytes was not enough.
 With --json, the output is the record { log, offset, term, timeMs, producerTimeMs, key, headers, value }.
 
 Examples:

@@ -151,8 +151,8 @@ export interface Commitlog<T = Uint8Array> {
 
   /**
    * Finds the newest record of a key in a log or a partitioned log, among all that were
-   * acknowledged before this call. A server reads the key's partition from its end, so use a
-   * {@link table} for many lookups.
+   * acknowledged before this call. A compacted log has an index of keys. In any other log, a server
+   * reads the key's partition from its end, so use a {@link table} for many lookups there.
    *
    * @returns `undefined` if the key has no record, or was deleted
    * @throws CommitlogError `LIMIT_REACHED` if `maxBytes` is not enough for an answer

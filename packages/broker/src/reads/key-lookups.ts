@@ -3,12 +3,14 @@ import type { CatalogLog } from '@commitlog/catalog';
 import { appendTimeOf, baseOffsetOf, batchBytesMaxLargest, batches } from '@commitlog/record';
 import { batchWithin, RecordWalk } from '@commitlog/record/format';
 import type { ServedLog } from '@commitlog/replicated-log';
-import { hasErrorCode, sleep } from '@commitlog/runtime';
+import { hasErrorCode, sleep, untilAborted } from '@commitlog/runtime';
 import type { Call, Caller } from '../calls/call.js';
 import type { FoundKey, KeyLookup, ReadOptions, Slice } from '../calls/read-types.js';
 import type { LogRouter } from '../routing/log-router.js';
 import type { NamedLogs } from '../routing/name-resolver.js';
 import { type RepeatComponents, repeatUntilDeadline } from '../routing/repeat.js';
+import type { KeyIndex } from './key-index/key-index.js';
+import type { KeyIndexes } from './key-index/key-indexes.js';
 import { scanWhileLocal } from './local-scan.js';
 import type { LogReader } from './log-reader.js';
 import { ScanTurns } from './scan-turns.js';
@@ -17,6 +19,7 @@ import { stableEndOf } from './stable-end.js';
 export interface KeyLookupsComponents extends RepeatComponents {
   readonly router: Pick<LogRouter, 'read' | 'expectsLeader'>;
   readonly reader: Pick<LogReader, 'read'>;
+  readonly indexes: Pick<KeyIndexes, 'use'>;
 }
 
 const budgetBytes = { default: 256 * 1024 ** 2, max: 4 * 1024 ** 3 } as const;
@@ -70,7 +73,10 @@ export function logsOfKey({ logs, partitioned }: NamedLogs, key: Uint8Array): re
   return homes.flatMap((home, generation) => (home === homes[generation - 1] ? [] : logs[home]!)).reverse();
 }
 
-/** Finds the newest record of a key. Logs have no index of keys, so it reads from their ends. */
+/**
+ * Finds the newest record of a key, by reading a log backwards from its end. In a compacted log, it
+ * skips the records that the index of keys rules out.
+ */
 export class KeyLookups {
   readonly #with: KeyLookupsComponents;
   readonly #scans = new ScanTurns(scansMax);
@@ -109,19 +115,33 @@ export class KeyLookups {
   }
 
   async #search(given: Search): Promise<Buffer | undefined> {
-    const { logId, endOffset } = await this.#confirmedEnd(given);
-    const search = { ...given, call: { ...given.call, logId } };
-    let end = endOffset;
-    let found: Buffer | undefined;
+    const { call, caller, replica, bytesMax } = given;
+    const { logId, endOffset, compaction } = await this.#confirmedEnd(given);
+    const index = replica && compaction && this.#with.indexes.use(call.log, replica, compaction.purgedOffset);
+    const indexedEnd = index?.endOffset;
+    try {
+      return await this.#newest({ ...given, call: { ...call, logId } }, endOffset, index);
+    } catch (error) {
+      const isExhausted = error instanceof ApiError && error.metadata.problem === 'budget';
+      // A caller that has lowered the budget wants a quick answer.
+      if (!isExhausted || index === undefined || bytesMax < budgetBytes.default) throw error;
+      await untilAborted(index.update(), caller.signal);
+      if (index.endOffset === indexedEnd) throw error;
+      return await this.#search(given);
+    }
+  }
+
+  async #newest(search: Search, endOffset: number, index: KeyIndex | undefined): Promise<Buffer | undefined> {
+    let found = await this.#backwards(search, 0, endOffset, index);
     // Meanwhile, compaction may remove the key's record in favour of one after the end.
-    for (let start = 0; start < end; [start, end] = [end, search.historyEnd]) {
+    for (let [start, end] = [endOffset, search.historyEnd]; start < end; [start, end] = [end, search.historyEnd]) {
       found = (await this.#backwards(search, start, end)) ?? found;
     }
     return found;
   }
 
   /** Waits until no open transaction holds back an acknowledged record. That takes no turn. */
-  async #confirmedEnd({ call, caller }: Search): Promise<Pick<Slice, 'logId' | 'endOffset'>> {
+  async #confirmedEnd({ call, caller }: Search): Promise<Pick<Slice, 'logId' | 'endOffset' | 'compaction'>> {
     let first: Slice | undefined;
     for await (const slice of this.#with.reader.read(
       call,
@@ -134,8 +154,15 @@ export class KeyLookups {
     return first ?? { endOffset: 0 };
   }
 
-  async #backwards(search: Search, start: number, end: number): Promise<Buffer | undefined> {
+  async #backwards(search: Search, start: number, end: number, index?: KeyIndex): Promise<Buffer | undefined> {
     for (let [next, offsets] = [end, firstRangeOffsets]; next > start;) {
+      const keyEnd = index !== undefined && next <= index.endOffset ? index.endOfKey(search.key) : undefined;
+      if (keyEnd !== undefined) {
+        search.historyEnd = Math.max(search.historyEnd, index!.historyEnd);
+        // If that record is gone, or has another key with the same hash, the scan goes on from it.
+        [next, offsets, index] = [keyEnd, 1, undefined];
+        continue;
+      }
       const bytesBefore = search.readBytes;
       const { batch, firstOffset, isOld } = await this.#scanInTurn(search, Math.max(start, next - offsets), next);
       if (batch !== undefined || isOld) return batch;
@@ -167,7 +194,8 @@ export class KeyLookups {
     const { reader, clock } = this.#with;
     const from = offset === 0 ? 'start' : { offset };
     // Another replica may still reach the bucket.
-    const options: ReadOptions = { ...readOptions, from, ...(offset < search.localStart() && { failover: 'node' }) };
+    const failover = offset < search.localStart() ? 'node' : 'none';
+    const options: ReadOptions = { ...readOptions, from, failover, ...(nextOffset - offset === 1 && { maxBytes: 1 }) };
     let found: Buffer | undefined;
     let firstOffset = offset;
     let isOld = false;

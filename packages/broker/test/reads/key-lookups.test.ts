@@ -4,6 +4,7 @@ import { untilAborted } from '@commitlog/runtime';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import type { ReadOptions } from '../../src/index.js';
+import type { KeyIndex } from '../../src/reads/key-index/key-index.js';
 import { KeyLookups, type KeyLookupsComponents } from '../../src/reads/key-lookups.js';
 import { caller } from '../test-broker.js';
 
@@ -15,6 +16,8 @@ function logOf(keys: (string | undefined)[], { archivedEnd = 0, bucket = Promise
     historyEnd: 0,
     readRecords: 0,
     lacksBucket: false,
+    value: Buffer.alloc(100),
+    index: undefined as Partial<KeyIndex> | undefined,
     beforeScan() {},
     onApplied() {},
   };
@@ -28,7 +31,7 @@ function logOf(keys: (string | undefined)[], { archivedEnd = 0, bucket = Promise
       if (offset < first || key === undefined) continue;
       if (offset < log.archivedEnd && log.lacksBucket && failover !== 'node') throw new Error('no bucket');
       if (offset < log.archivedEnd) await untilAborted(bucket, signal);
-      const bytes = encodeBatch([{ key: Buffer.from(key), value: Buffer.alloc(100) }]);
+      const bytes = encodeBatch([{ key: Buffer.from(key), value: log.value }]);
       stampBatch(bytes, { index: offset + 1, term: 1, baseOffset: offset, appendTime: 0 });
       log.readRecords += 1;
       yield { bytes, nextOffset: offset + 1, ...state };
@@ -50,6 +53,7 @@ function logOf(keys: (string | undefined)[], { archivedEnd = 0, bucket = Promise
   const components = {
     reader: { read },
     router,
+    indexes: { use: () => log.index },
     clock: new SimulatedClock(),
   };
   const lookups = new KeyLookups(components as unknown as KeyLookupsComponents);
@@ -93,6 +97,37 @@ it('finds a key that is replaced and compacted during the search', async () => {
     if (log.readRecords > 0) [keys[3], keys[100], log.historyEnd] = [undefined, 'k3', 101];
   };
   expect(await offsetOf('k3')).toBe(100);
+});
+
+it('scans on if the index names the record of another key with the same hash', async () => {
+  const keys = numbered(100);
+  const { log, offsetOf } = logOf(keys);
+  log.index = { endOffset: 100, historyEnd: 0, endOfKey: () => 61 };
+  expect([await offsetOf('k7'), await offsetOf('k')]).toEqual([7, undefined]);
+  keys[60] = undefined;
+  expect(await offsetOf('k7')).toBe(7);
+});
+
+it('finds a key that was replaced and compacted before the index reached it', async () => {
+  const keys = numbered(100);
+  const { log, offsetOf } = logOf(keys);
+  const endOfKey = (): number => {
+    [keys[3], keys[100]] = [undefined, 'k3'];
+    return 0;
+  };
+  log.index = { endOffset: 100, historyEnd: 101, endOfKey };
+  expect(await offsetOf('k3')).toBe(100);
+});
+
+it('waits for the index when the default budget is not enough, but not with a lower one', async () => {
+  const { log, offsetOf } = logOf(numbered(300));
+  const update = async (): Promise<void> => {
+    index.endOffset = 300;
+  };
+  const index = { endOffset: 0, historyEnd: 0, endOfKey: () => 2, update };
+  [log.index, log.value] = [index, Buffer.alloc(1_000_000)];
+  await expect(offsetOf('k1', 10_000)).rejects.toMatchObject({ code: 'RESOURCE_EXHAUSTED' });
+  expect(await offsetOf('k1')).toBe(1);
 });
 
 it('answers in another log before the queued lookups of a partitioned log', async () => {

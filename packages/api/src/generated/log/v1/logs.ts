@@ -8827,7 +8827,7 @@ export const LogsDefinition = {
     },
     /**
      * Returns the newest record of a key in a log or a partitioned log, among all acknowledged ones.
-     * Needs `consume` for the key's partition, which it reads from the end. Returns
+     * Needs `consume` for the key's partition, which it may have to scan. Returns
      * RESOURCE_EXHAUSTED if `max_bytes` is not enough for an answer.
      */
     findKey: {
