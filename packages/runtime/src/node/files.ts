@@ -5,6 +5,7 @@ import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { type DiskSpace, type FileAccess, type Files, hasErrorCode, type OpenFile, type OpenMode } from '../files.js';
+import { readCached } from './cached-reads.js';
 import { nodeClock } from './clock.js';
 import { openDirect, writeDirect } from './direct-io.js';
 import { lockDirectory, requireUnlocked } from './lock.js';
@@ -184,7 +185,7 @@ class NodeFile implements OpenFile {
 }
 
 async function fill(into: Uint8Array, descriptor: number, position: number): Promise<number> {
-  let filled = 0;
+  let filled = await readCached(descriptor, into, position);
   let isPipe = false;
   while (filled < into.length) {
     try {

@@ -1,7 +1,7 @@
 import type { FileHandle } from 'node:fs/promises';
 import { setTimeout } from 'node:timers/promises';
 import { getSystemErrorMessage, getSystemErrorName } from 'node:util';
-import { runInThisContext } from 'node:vm';
+import { loadFfi } from './ffi.js';
 
 /*
  * flock(2), which `node:fs` lacks, from the C library that Node.js runs on. The lock belongs to one
@@ -56,28 +56,17 @@ function call(file: FileHandle, operation: number): boolean {
 }
 
 function loadFlock(): Flock {
-  const { dlopen, getInt32 } = loadFfi();
+  const ffi = loadFfi();
+  if (ffi === undefined) {
+    throw new Error(
+      'locking a directory needs the module node:ffi: use a Node.js that has it, without --no-experimental-ffi',
+    );
+  }
+  const { dlopen, getInt32 } = ffi;
   const { lib } = dlopen(null);
   const native = lib.getFunction('flock', { arguments: ['i32', 'i32'], return: 'i32' });
   // Each thread has its own `errno`, and its own copy of this module.
   const errno = lib.getFunction(process.platform === 'linux' ? '__errno_location' : '__error', { return: 'pointer' })();
   // A failure must never look like success, even if the engine has overwritten `errno` since.
   return (descriptor, operation) => (native(descriptor, operation) === 0 ? 0 : getInt32(errno) || 1);
-}
-
-/** Node.js warns that the module is experimental when it loads, which users cannot act on. */
-function loadFfi(): typeof import('node:ffi') {
-  // Under Jest, the global `process` is a copy.
-  const realProcess = runInThisContext('process') as { emitWarning: unknown };
-  const { emitWarning } = realProcess;
-  realProcess.emitWarning = () => {};
-  try {
-    const ffi = process.getBuiltinModule('node:ffi') as typeof import('node:ffi') | undefined;
-    if (ffi !== undefined) return ffi;
-    throw new Error(
-      'locking a directory needs the module node:ffi: use a Node.js that has it, without --no-experimental-ffi',
-    );
-  } finally {
-    realProcess.emitWarning = emitWarning;
-  }
 }
