@@ -89,6 +89,16 @@ export interface Log {
   read(request: ReadRequest): Promise<Slice>;
 
   /**
+   * Reads single durable batches from anywhere in the log, at a fraction of the cost of a `read`
+   * for each. Each may keep up to `indexSpacingBytes` of its neighbours in memory.
+   *
+   * @param indexes after `firstOnDisk.index`, up to `durable.index`. Ascending order is fastest
+   * @returns one verified batch for each index, owned by the caller
+   * @throws LogError `out-of-range`, or `damaged` if one of them cannot be read
+   */
+  readEach(indexes: readonly number[]): Promise<Buffer[]>;
+
+  /**
    * Reads slice by slice, with one slice read ahead. The start position is determined when the
    * first slice is requested. With `follow` it waits at the end for more, until the signal is
    * aborted.

@@ -32,6 +32,11 @@ export interface ReadRequest {
    * Default: 1 MiB.
    */
   readonly maxBytes?: number;
+  /**
+   * Maximum number of batches to return, at least 1. It is meant for a reader that needs only a few
+   * records, so `slices` does not read ahead then. Default: no limit.
+   */
+  readonly maxBatches?: number;
   /** Last index to return, such as the commit index. Default: the last durable one. */
   readonly throughIndex?: number;
   /**
@@ -97,13 +102,54 @@ export class Reader {
     return { slice: sliceOf(found), isGood };
   }
 
+  /** Reads single batches; see `Log.readEach`. */
+  async readEach(indexes: readonly number[]): Promise<Buffer[]> {
+    const batches: Buffer[] = [];
+    while (batches.length < indexes.length) {
+      const { segment, some } = this.#ascendingFrom(indexes, batches.length);
+      const found = await segment.readEach(some).catch((error: unknown) => {
+        // Otherwise the segment was trimmed, truncated or repaired during the read.
+        if (this.#segments.all.includes(segment)) throw error;
+      });
+      this.#segments.searched(segment);
+      for (const index of some) {
+        const batch = found?.get(index);
+        if (batch !== undefined) this.#cachePolicy.countRead(batch.length);
+        batches.push(batch ?? (await this.#readOne(index)));
+      }
+    }
+    return batches;
+  }
+
+  /** The indexes from a position on, as long as they ascend within one segment. */
+  #ascendingFrom(indexes: readonly number[], at: number): { segment: Segment; some: number[] } {
+    const some = [indexes[at]!];
+    const { all, end } = this.#segments;
+    requireRange('index', some[0]!, all[0]!.base.index + 1, end.index);
+    const segment = this.#segmentOf({ index: some[0]! });
+    for (let next = at + 1; next < indexes.length; next += 1) {
+      const index = indexes[next]!;
+      if (!Number.isInteger(index) || index <= some.at(-1)! || index > segment.end.index) break;
+      some.push(index);
+    }
+    return { segment, some };
+  }
+
+  async #readOne(index: number): Promise<Buffer> {
+    const { bytes } = await this.read({ from: { index }, maxBytes: 1, throughIndex: index });
+    // The batch was truncated meanwhile.
+    if (bytes.length === 0) requireRange('index', index, this.#segments.all[0]!.base.index + 1, index - 1);
+    return bytes;
+  }
+
   async #read(
-    { from, maxBytes = maxBytesDefault, throughIndex = Number.POSITIVE_INFINITY, isBackground = false }: ReadRequest,
+    request: ReadRequest,
     readSlice: (from: Place, maxBytes: number, throughIndex: number) => Promise<SegmentSlice>,
   ): Promise<Found> {
-    if (typeof maxBytes !== 'number' || !(maxBytes >= 1)) {
-      throw new LogError('settings', `maxBytes: expected a number from 1 up, got ${inspect(maxBytes)}`);
-    }
+    const { from, maxBytes = maxBytesDefault, isBackground = false } = request;
+    const { maxBatches = Number.POSITIVE_INFINITY, throughIndex = Number.POSITIVE_INFINITY } = request;
+    requireLimit('maxBytes', maxBytes);
+    requireLimit('maxBatches', maxBatches);
     if (typeof throughIndex !== 'number' || Number.isNaN(throughIndex)) {
       throw new LogError('settings', `throughIndex: expected an index, got ${inspect(throughIndex)}`);
     }
@@ -120,7 +166,7 @@ export class Reader {
           // Trimmed batches are not found by time, even if they are still on disk.
           target = { index: this.#segments.start.index + 1 };
         } else if (point.position < segment.bytes) {
-          const slice = await readSlice(place, maxBytes, throughIndex);
+          const slice = await readSlice(place, maxBytes, Math.min(throughIndex, point.previous.index + maxBatches));
           if (!isBackground) this.#cachePolicy.countRead(slice.bytes.length);
           return { slice, ...place };
         } else if (segment === this.#segments.active) {
@@ -206,6 +252,11 @@ export class Reader {
       throw new LogError('out-of-range', `time: expected milliseconds since 1970, got ${target.time}`);
     return this.#segments.firstWhere((last) => last.appendTime >= target.time);
   }
+}
+
+function requireLimit(name: string, limit: number): void {
+  if (typeof limit === 'number' && limit >= 1) return;
+  throw new LogError('settings', `${name}: expected a number from 1 up, got ${inspect(limit)}`);
 }
 
 function isUpTo(time: number, last: number): boolean {

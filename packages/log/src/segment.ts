@@ -13,9 +13,10 @@ import { type LogPosition, positionOf } from './position.js';
 import { letGo, reclaim } from './reclaim.js';
 import { isHeaderOf } from './resync.js';
 import { readRange, type ScanEnd, type ScanPoint, scan } from './scan.js';
+import { readScattered, type Span } from './scattered-reads.js';
 import { positionAfter } from './sequence.js';
 import type { LogSettings } from './settings.js';
-import { type IndexEntry, SparseIndex } from './sparse-index.js';
+import { type IndexEntry, SparseIndex, spacingBytesDefault } from './sparse-index.js';
 import { type SurveyedSegment, survey, wholeSegment } from './survey.js';
 import { type WalkEnd, walk } from './walk.js';
 
@@ -297,6 +298,25 @@ export class Segment {
   }
 
   /**
+   * Reads single batches of this segment.
+   *
+   * @param indexes in ascending order
+   * @returns the verified batches by their index. For a missing one, `read` finds the reason
+   */
+  async readEach(indexes: readonly number[]): Promise<ReadonlyMap<number, Buffer>> {
+    const sparse = await this.#loadIndex();
+    const spacingBytes = this.#home.settings?.indexSpacingBytes ?? spacingBytesDefault;
+    const spanOf = (index: number): Span => {
+      const [floor, above = { index: this.end.index + 1, position: this.bytes }] = sparse.around(index);
+      // Only the last batch before an entry reaches beyond the spacing, and it may be large.
+      const isLast = above.index === index + 1;
+      const until = isLast ? above.position : Math.min(above.position, floor.position + spacingBytes);
+      return { from: this.#pointOf(floor), until };
+    };
+    return await this.#withFile((file) => readScattered(file, indexes, spanOf));
+  }
+
+  /**
    * Reads, and if that fails, finds the damage and reads again: the disk may have failed only once.
    */
   async #readTwice<T>(index: number, read: () => Promise<T | undefined>): Promise<T> {
@@ -338,12 +358,6 @@ export class Segment {
   async #walkTo(target: Target): Promise<ScanEnd> {
     const index = await this.#loadIndex();
     const start = lookUp(index, target);
-    const from = {
-      position: start.position,
-      // An index entry does not contain the previous term; the first term of the segment is a lower
-      // bound.
-      previous: { ...this.base, index: start.index - 1, nextOffset: start.offset },
-    };
     // The batch usually ends before the next entry of the index.
     const spanBytes = (index.positionAbove(start.index) ?? this.bytes) - start.position;
     const isTarget = (bytes: Buffer, at: number): boolean => {
@@ -352,13 +366,19 @@ export class Segment {
       return appendTimeOf(bytes, at) >= target.time;
     };
     return await this.#withFile((file) =>
-      scan(file, from, {
+      scan(file, this.#pointOf(start), {
         until: this.bytes,
         windowBytes: Math.max(headerBytes, Math.min(seekWindowBytes, spanBytes)),
         checkBodies: false,
         visit: (bytes, at) => (isTarget(bytes, at) ? 'stop' : undefined),
       }),
     );
+  }
+
+  /** An index entry does not contain the previous term. That of the segment is a lower bound. */
+  #pointOf({ position, index, offset }: IndexEntry): ScanPoint {
+    const { term, appendTime } = this.base;
+    return { position, previous: { index: index - 1, term, nextOffset: offset, appendTime } };
   }
 
   /** Returns the index from memory or from its file, or rebuilds it. */

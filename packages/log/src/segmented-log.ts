@@ -126,6 +126,12 @@ export class SegmentedLog implements Log {
     return await this.#reader.read(request ?? {});
   }
 
+  async readEach(indexes: readonly number[]): Promise<Buffer[]> {
+    this.#requireOpen();
+    if (!Array.isArray(indexes)) throw new LogError('settings', `indexes: expected an array, got ${inspect(indexes)}`);
+    return await this.#reader.readEach([...indexes]);
+  }
+
   async *slices(request: FollowRequest): AsyncGenerator<Slice, void, undefined> {
     const { follow = false, signal, from: start, ...limits } = request ?? {};
     requireSignal(signal);
@@ -134,24 +140,22 @@ export class SegmentedLog implements Log {
       const reading = this.#reader.readUnchecked({ from, ...limits });
       // The error reaches a caller that continues to iterate. Otherwise it is not needed.
       reading.catch(() => {});
-      return { from, reading };
+      return reading;
     };
-    let ahead = readFrom(start);
+    let from = start;
+    let ahead: ReturnType<typeof readFrom> | undefined;
     for (;;) {
+      ahead ??= readFrom(from);
       signal?.throwIfAborted();
-      const { from, reading } = ahead;
-      const { slice: unchecked, isGood } = await reading;
+      const { slice: unchecked, isGood } = await ahead;
       // Read the next bytes while these are verified and used.
-      if (unchecked.bytes.length > 0) ahead = readFrom(unchecked.next);
+      ahead = unchecked.bytes.length > 0 && limits.maxBatches === undefined ? readFrom(unchecked.next) : undefined;
       const slice = isGood() ? unchecked : await this.read({ from, ...limits });
-      if (slice !== unchecked) ahead = readFrom(slice.next);
-      if (slice.bytes.length === 0) {
-        if (!follow || slice.next.index > (limits.throughIndex ?? Number.POSITIVE_INFINITY)) return;
-        await this.reached(slice.next.index, signal);
-        ahead = readFrom(slice.next);
-        continue;
-      }
-      yield slice;
+      if (slice !== unchecked) ahead = undefined;
+      from = slice.next;
+      if (slice.bytes.length > 0) yield slice;
+      else if (!follow || slice.next.index > (limits.throughIndex ?? Number.POSITIVE_INFINITY)) return;
+      else await this.reached(slice.next.index, signal);
     }
   }
 

@@ -92,6 +92,13 @@ export class SparseIndex {
     return at < this.#count ? this.#positions[at] : undefined;
   }
 
+  /** The last entry at or below an index, and the entry after it, if there is one. */
+  around(index: number): readonly [IndexEntry, IndexEntry | undefined] {
+    const above = this.#countWhere((at) => this.#indexes[at]! + this.#base.index <= index);
+    const floor = above === 0 ? this.#segmentStart() : this.#entry(above - 1);
+    return [floor, above < this.#count ? this.#entry(above) : undefined];
+  }
+
   /** The last entry that starts at or below an offset. */
   floorByOffset(offset: number): IndexEntry {
     return this.#lastWhere((at) => this.#offsets[at]! + this.#base.nextOffset <= offset);

@@ -80,6 +80,11 @@ export function checkBatch(buffer: Buffer, at = 0, limits?: BatchLimits): number
   return length;
 }
 
+/** Whether a whole batch whose header was checked has the right bodyCrc. */
+export function hasIntactBody(buffer: Buffer, at = 0): boolean {
+  return computeBodyCrc(buffer, at) === bodyCrcOf(buffer, at);
+}
+
 /**
  * Checks the fields of a complete header whose checksum was checked before.
  *

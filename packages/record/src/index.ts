@@ -20,7 +20,7 @@ export { type EncodeOptions, encodeBatch, encodeControlBatch } from './build.js'
 export { BatchBuilder, type BuilderLimits } from './builder.js';
 export { canonicalBatch } from './canonical.js';
 export { addedCountOf, carriedAppend, carriedRestoration } from './carried.js';
-export { checkBatch, checkHeader } from './check.js';
+export { checkBatch, checkHeader, hasIntactBody } from './check.js';
 export {
   type CompactionView,
   isLocalTombstone,

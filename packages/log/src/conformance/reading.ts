@@ -29,6 +29,33 @@ export const readingCases: readonly ConformanceCase[] = [
     },
   },
   {
+    name: 'a slice has at most maxBatches batches',
+    run: async (open) => {
+      const { log } = await open();
+      for (const value of ['a', 'b', 'c', 'd']) await log.append(batchOf(value));
+      const slices = await Array.fromAsync(log.slices({ from: { offset: 1 }, maxBatches: 2 }));
+      assert.deepEqual(
+        slices.map(({ bytes }) => indexesIn(bytes)),
+        [[2, 3], [4]],
+      );
+      await assert.rejects(log.read({ from: 'start', maxBatches: 0 }), { code: 'settings' });
+    },
+  },
+  {
+    name: 'reading single batches returns each in the requested order, across segments',
+    run: async (open) => {
+      const { log } = await open({ segmentBytes: smallSegmentBytes });
+      await appendBig(log, 1, 20);
+      const indexes = [1, 2, 7, 8, 19, 20, 3, 3, 12];
+      const found = await log.readEach(indexes);
+      assert.deepEqual(
+        found.map((batch) => indexesIn(batch)),
+        indexes.map((index) => [index]),
+      );
+      for (const index of [0, 21, 1.5]) await assert.rejects(log.readEach([1, index]), { code: 'out-of-range' });
+    },
+  },
+  {
     name: 'reading slice by slice returns every batch once, across segments',
     run: async (open) => {
       const { log } = await open({ segmentBytes: smallSegmentBytes });

@@ -11,22 +11,20 @@ import {
   type Watermark,
 } from '@commitlog/log';
 import type { Index } from '@commitlog/raft';
-import { indexOf } from '@commitlog/record';
-import type { CarriedLogState } from './carried-logs.js';
 import type { CarriedBatch, CarriedPart } from './carried-part.js';
-import { PartSearch, placedBatch, rangeOf, visitEntries } from './part-search.js';
+import { type FoundBatch, type PartReadComponents, type PartRequest, readParts } from './part-reads.js';
+import { placedBatch } from './part-search.js';
 
 const maxBytesDefault = 1 << 20;
+/** No further part joins a read of this many batches, because each brings bytes of other logs. */
+const batchesMax = 1024;
 
 /** The part of `Log` that reads. */
 export type ReadableLog = Pick<Log, 'start' | 'durable' | 'read' | 'slices' | 'positionAt' | 'sizeOf'> & {
   readonly segments: readonly LogPart[];
 };
 
-export interface CarriedBatchesComponents {
-  readonly carried: CarriedLogState;
-  /** Contains the entries with the batches. */
-  readonly groupLog: Pick<Log, 'slices'>;
+export interface CarriedBatchesComponents extends PartReadComponents {
   /** The index of the last applied entry of the group. */
   readonly applied: Watermark;
   /** Requests known damaged entries from other members. */
@@ -39,13 +37,6 @@ interface PartRead {
   /** The first batch of a slice is read also if it does not fit. */
   readonly isFirst: boolean;
   readonly signal: AbortSignal | undefined;
-}
-
-/** The batches of a part. */
-interface Located {
-  readonly places: readonly CarriedBatch[];
-  /** Their bytes, if a search has just read them. */
-  readonly read?: readonly Buffer[];
 }
 
 /** Reads the batches of a carried log, as `Log` reads those of a log with files of its own. */
@@ -71,11 +62,12 @@ export class CarriedBatches implements ReadableLog {
     return parts.length > 0 ? parts : [{ base: this.durable, end: this.durable, bytes: 0 }];
   }
 
-  async read({ from, maxBytes = maxBytesDefault, throughIndex, signal }: FollowRequest): Promise<Slice> {
+  async read({ from, maxBytes = maxBytesDefault, maxBatches, throughIndex, signal }: FollowRequest): Promise<Slice> {
     const found = await this.#find(from, signal);
-    const last = Math.min(throughIndex ?? Number.POSITIVE_INFINITY, this.durable.index);
-    const read: Buffer[] = [];
-    let [next, bytes] = [found, 0];
+    const end = Math.min(throughIndex ?? Number.POSITIVE_INFINITY, this.durable.index);
+    const lastFrom = (first: Index): Index => Math.min(end, first - 1 + (maxBatches ?? Number.POSITIVE_INFINITY));
+    const read: Buffer[][] = [];
+    let [next, last, bytes] = [found, lastFrom(found), 0];
     while (next <= last && (bytes === 0 || bytes < maxBytes)) {
       const some = await this.#readSome(next, { last, maxBytes: maxBytes - bytes, isFirst: bytes === 0, signal });
       if (some === undefined && bytes === 0) {
@@ -84,15 +76,16 @@ export class CarriedBatches implements ReadableLog {
         const isFromTime = typeof from === 'object' && 'time' in from;
         if (!isFromTime || next > this.start.index) throw this.#outOfRange(next);
         next = this.start.index + 1;
+        last = lastFrom(next);
         continue;
       }
       // The rest may have been trimmed meanwhile.
       if (some === undefined || some.length === 0) break;
       for (const batch of some) bytes += batch.length;
-      read.push(...some);
+      read.push(some);
       next += some.length;
     }
-    return { bytes: Buffer.concat(read), next: { index: next } };
+    return { bytes: Buffer.concat(read.flat()), next: { index: next } };
   }
 
   async *slices({ from, ...limits }: FollowRequest): AsyncGenerator<Slice, void, undefined> {
@@ -120,7 +113,7 @@ export class CarriedBatches implements ReadableLog {
     const sizes = parts.map(async (part) => {
       const [from, to] = [Math.max(after, part.base.index), Math.min(through, part.end.index)];
       if (from === part.base.index && to === part.end.index) return part.bytes;
-      const batches = (await this.#locate(part, undefined))?.places;
+      const batches = await this.#locate(part, undefined);
       if (batches === undefined) throw this.#outOfRange(from);
       return batches.reduce((sum, { index, bytes }) => (index > from && index <= to ? sum + bytes : sum), 0);
     });
@@ -148,7 +141,7 @@ export class CarriedBatches implements ReadableLog {
       const part = carried.partList.at(carried.firstPart(({ end }) => isWanted(end)));
       if (part === undefined) return this.durable.index + 1;
       const next = part.end.index + 1;
-      const batches = (await this.#locate(part, signal))?.places;
+      const batches = await this.#locate(part, signal);
       // Otherwise the part was replaced during the read.
       if (batches === undefined) continue;
       // The end of a part that was divided has the append time of the batch after it.
@@ -157,107 +150,120 @@ export class CarriedBatches implements ReadableLog {
   }
 
   /**
-   * Reads the consecutive batches of one part that fit.
+   * Reads consecutive batches that fit.
    *
    * @returns `undefined` if the first one was trimmed
    */
-  async #readSome(index: Index, { last, maxBytes, isFirst, signal }: PartRead): Promise<readonly Buffer[] | undefined> {
-    const { carried } = this.#with;
+  async #readSome(index: Index, wanted: PartRead): Promise<Buffer[] | undefined> {
+    const { signal } = wanted;
     for (;;) {
-      const part = carried.partOf(index);
-      if (part === undefined) return undefined;
-      const located = await this.#locate(part, signal);
-      if (located === undefined) continue;
-      const { places } = located;
-      const from = index - places[0]!.index;
-      const wanted: CarriedBatch[] = [];
-      let bytes = 0;
-      for (let at = from; at < places.length && places[at]!.index <= last; at += 1) {
-        bytes += places[at]!.bytes;
-        if (wanted.length > 0 && bytes > maxBytes) break;
-        if (!isFirst && bytes > maxBytes) return [];
-        wanted.push(places[at]!);
+      const first = this.#with.carried.partOf(index);
+      if (first === undefined) return undefined;
+      if (this.#with.applied.value < first.lastEntry) {
+        await this.#untilApplied(first, signal);
+        continue;
       }
-      const read =
-        located.read?.slice(from, from + wanted.length) ??
-        (await this.#unlessRemoved(part, () => this.#readAll(wanted, signal), signal));
-      if (read !== undefined) return read;
+      const requests = this.#requestsFrom(index, wanted);
+      const found = await this.#unlessRemoved(requests, signal);
+      if (found === undefined) continue;
+      const fits = new Fit(index, wanted);
+      return found.filter(({ place }) => fits.take(place)).map(({ place, found }) => placedBatch(found, place));
     }
+  }
+
+  /** The parts that a read needs, as far as their entries have arrived. */
+  #requestsFrom(index: Index, wanted: PartRead): PartRequest[] {
+    const { carried, applied } = this.#with;
+    const requests: PartRequest[] = [];
+    const fits = new Fit(index, wanted);
+    let batches = 0;
+    for (let at = carried.partList.positionOf(index); !fits.isFull && batches < batchesMax; at += 1) {
+      const part = carried.partList.at(at);
+      if (part === undefined || part.lastEntry > applied.value) break;
+      const places = part.batches?.filter((place) => place.index <= part.end.index && fits.take(place));
+      if (places === undefined) fits.takeAll(part);
+      requests.push({ part, places });
+      batches += places?.length ?? part.end.index - part.base.index;
+    }
+    return requests;
   }
 
   /**
    * All batches of a part, and maybe others next to them. Returns `undefined` if its entries were
    * removed meanwhile: look up the part again.
    */
-  async #locate(part: CarriedPart, signal: AbortSignal | undefined): Promise<Located | undefined> {
-    const { applied } = this.#with;
-    // After a snapshot, some entries of the part may not have arrived yet.
-    if (applied.value < part.lastEntry) {
-      if (this.#end !== undefined) throw this.#end;
-      await applied.reached(part.lastEntry, signal);
-    }
-    if (part.batches !== undefined) return { places: part.batches };
-    return await this.#unlessRemoved(part, () => this.#search(part, signal), signal);
+  async #locate(part: CarriedPart, signal: AbortSignal | undefined): Promise<readonly CarriedBatch[] | undefined> {
+    if (this.#with.applied.value < part.lastEntry) await this.#untilApplied(part, signal);
+    return part.batches ?? (await this.#unlessRemoved([{ part }], signal))?.map(({ place }) => place);
+  }
+
+  /** After a snapshot, some entries of a part may not have arrived yet. */
+  async #untilApplied({ lastEntry }: CarriedPart, signal: AbortSignal | undefined): Promise<void> {
+    if (this.#end !== undefined) throw this.#end;
+    await this.#with.applied.reached(lastEntry, signal);
   }
 
   /**
-   * Reads entries of a part. Returns `undefined` if they were removed meanwhile, because the
+   * Reads entries of parts. Returns `undefined` if some were removed meanwhile, because the
    * batches were trimmed or copied.
    */
-  async #unlessRemoved<T>(
-    part: CarriedPart,
-    read: () => Promise<T>,
+  async #unlessRemoved(
+    requests: readonly PartRequest[],
     signal: AbortSignal | undefined,
-  ): Promise<T | undefined> {
+  ): Promise<FoundBatch[] | undefined> {
     const { carried, applied } = this.#with;
     const before = applied.value;
+    signal?.throwIfAborted();
     try {
-      return await read();
+      return await readParts(requests, this.#with);
     } catch (error) {
       if (error instanceof LogError && error.damage !== undefined) this.#with.reportDamage?.();
       if (!(error instanceof LogError && error.code === 'out-of-range')) throw error;
       if (this.#end !== undefined) throw this.#end;
+      const isUnchanged = requests.every(({ part }) => carried.partOf(part.end.index)?.firstEntry === part.firstEntry);
       // A snapshot has removed the entries, and this member has not applied the copies yet.
-      if (carried.partOf(part.end.index)?.firstEntry === part.firstEntry) await applied.reached(before + 1, signal);
+      if (isUnchanged) await applied.reached(before + 1, signal);
       return undefined;
     }
-  }
-
-  /** Finds the batches of a part in the group's log. */
-  async #search(part: CarriedPart, signal: AbortSignal | undefined): Promise<Located> {
-    const { carried, groupLog } = this.#with;
-    const search = new PartSearch(part);
-    const places: CarriedBatch[] = [];
-    const read: Buffer[] = [];
-    await visitEntries(groupLog, { ranges: [rangeOf(part)], signal }, (each) => {
-      const place = each.record.log === carried.id ? search.next(each) : undefined;
-      if (place === undefined) return;
-      places.push(place);
-      // A copy, because the batch is a view of a much larger slice.
-      read.push(Buffer.from(placedBatch(each, place)));
-    });
-    if (!search.isDone) {
-      const range = `${part.firstEntry} to ${part.lastEntry}`;
-      throw new Error(`the entries ${range} do not contain all batches of the log "${carried.id}" there`);
-    }
-    carried.remember(part, [...places]);
-    return { places, read };
-  }
-
-  /** Reads batches of one part, whose entries are in the same order. */
-  async #readAll(wanted: readonly CarriedBatch[], signal: AbortSignal | undefined): Promise<readonly Buffer[]> {
-    const ranges = wanted.map(({ entry, bytes }) => ({ firstEntry: entry, lastEntry: entry, batchBytes: bytes }));
-    const read: Buffer[] = [];
-    await visitEntries(this.#with.groupLog, { ranges, signal }, (each) => {
-      const place = wanted[read.length]!;
-      if (indexOf(each.entry) === place.entry) read.push(placedBatch(each, place));
-    });
-    return read;
   }
 
   #outOfRange(requested: number): LogError {
     const [first, last] = [this.start.index + 1, this.durable.index];
     const message = `${requested} is not in the log, which has the batches ${first} to ${last}`;
     return new LogError('out-of-range', message, { requested, first, last });
+  }
+}
+
+/** Chooses the consecutive batches from an index on that fit into a read. */
+class Fit {
+  /** Whether no further batch fits. */
+  isFull = false;
+  readonly #wanted: PartRead;
+  #next: Index;
+  #bytes = 0;
+
+  constructor(first: Index, wanted: PartRead) {
+    this.#next = first;
+    this.#wanted = wanted;
+  }
+
+  /** @returns whether the batch is the next one, and fits */
+  take({ index, bytes }: CarriedBatch): boolean {
+    if (this.isFull || index !== this.#next) return false;
+    const mayExceed = this.#wanted.isFirst && this.#bytes === 0;
+    const fits = mayExceed || this.#bytes + bytes <= this.#wanted.maxBytes;
+    this.#advance(index, bytes);
+    return fits;
+  }
+
+  /** Counts a part whose batches have unknown sizes. */
+  takeAll({ end, bytes }: CarriedPart): void {
+    this.#advance(end.index, bytes);
+  }
+
+  #advance(last: Index, bytes: number): void {
+    this.#next = last + 1;
+    this.#bytes += bytes;
+    this.isFull = last >= this.#wanted.last || this.#bytes >= this.#wanted.maxBytes;
   }
 }

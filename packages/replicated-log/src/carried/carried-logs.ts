@@ -10,6 +10,7 @@ import { type CarriedState, LogState } from '../state/log-state.js';
 import { NewestBatches } from '../state/newest-batches.js';
 import { VarintReader, varintBytesMax, writeVarint } from '../varints.js';
 import { type CarriedBatch, type CarriedPart, carriedBatch, RememberedBatches } from './carried-part.js';
+import { EntryOwners, ownerTagOf } from './entry-owners.js';
 import { PartList, type PartListComponents } from './part-list.js';
 import { PartTotals } from './part-totals.js';
 
@@ -33,6 +34,7 @@ export interface CarriedLogsSettings {
 /** The state of one carried log, and the places of its batches. */
 export class CarriedLogState {
   readonly id: string;
+  readonly ownerTag: number;
   readonly state: LogState;
   /** `frozen`: nothing more is appended. `released`: its batches are gone, too. */
   stage: 'open' | 'frozen' | 'released' = 'open';
@@ -42,6 +44,7 @@ export class CarriedLogState {
 
   constructor(id: string, settings: CarriedLogsSettings, ofParts: PartListComponents) {
     this.id = id;
+    this.ownerTag = ownerTagOf(id);
     this.state = new LogState(settings.producersMax);
     this.partList = new PartList(ofParts);
   }
@@ -184,7 +187,7 @@ export class CarriedLogs implements CarriedState {
   constructor(settings: CarriedLogsSettings = {}) {
     const { rangeBytes = rangeBytesDefault } = settings;
     this.#settings = settings;
-    this.#ofParts = { rangeBytes, remembered: new RememberedBatches(rememberedMax) };
+    this.#ofParts = { rangeBytes, remembered: new RememberedBatches(rememberedMax), owners: new EntryOwners() };
     this.#totals = new PartTotals(rangeBytes);
   }
 
@@ -256,6 +259,7 @@ export class CarriedLogs implements CarriedState {
     // Two leaders may freeze a log.
     else if (this.of(id).stage === 'open') this.of(id).stage = 'frozen';
     this.#totals.add(this.#logs.get(id));
+    this.#ofParts.owners.note(entry.index, this.#logs.get(id)?.ownerTag ?? ownerTagOf(id));
     if (kind !== 'copy') this.#changed.add(id);
     this.#written += overheadBytesOf(id) + ('batch' in record ? record.batch.length : 0);
     const isTrimmed = (this.#logs.get(id)?.state.start.nextOffset ?? 0) > firstOffset;
@@ -323,6 +327,7 @@ export class CarriedLogs implements CarriedState {
     }
     this.#firstNeeded = undefined;
     this.#ofParts.remembered.clear();
+    this.#ofParts.owners.clear();
     this.#totals = new PartTotals(this.#ofParts.rangeBytes);
     for (const log of this.#logs.values()) this.#totals.add(log);
   }

@@ -3,12 +3,14 @@ import type { LogPosition } from '@commitlog/log';
 import type { Index } from '@commitlog/raft';
 import { type VarintReader, varintBytesMax, writeVarint } from '../varints.js';
 import { type CarriedBatch, type CarriedPart, carriedBatch, type RememberedBatches } from './carried-part.js';
+import type { EntryOwners } from './entry-owners.js';
 
 /** What the lists of all logs of a group share. */
 export interface PartListComponents {
   /** Maximum span of one part in the group's log, in bytes. */
   readonly rangeBytes: number;
   readonly remembered: RememberedBatches;
+  readonly owners: EntryOwners;
 }
 
 /** How a batch has come into the group's log. */
@@ -40,6 +42,10 @@ export class PartList {
 
   constructor(components: PartListComponents) {
     this.#with = components;
+  }
+
+  get owners(): EntryOwners {
+    return this.#with.owners;
   }
 
   get length(): number {

@@ -1,4 +1,4 @@
-import type { LogPosition } from '@commitlog/log';
+import type { FollowRequest, LogPosition } from '@commitlog/log';
 import type { Index } from '@commitlog/raft';
 import type { LogState } from '../state/log-state.js';
 import type { Uncommitted } from '../transactions/visibility.js';
@@ -48,6 +48,11 @@ export interface ReadOptions {
    * reader holds at most twice as many. Default: 1 MiB.
    */
   readonly maxBytes?: number;
+  /**
+   * Maximum number of batches to read at a time from Raft's log on the disk, for a caller that
+   * needs only a few records. Nothing is read ahead then. Default: no limit.
+   */
+  readonly maxBatches?: number | undefined;
   /**
    * Also return the stubs of a compacted log: records without key and value, in the place of a
    * replaced record whose source header a consumer group still needs. Default: false.
@@ -101,7 +106,7 @@ export class Read {
   readonly options: ReadOptions;
   readonly unwanted: Unwanted;
   /** For reads from the disk. */
-  readonly limits: Pick<ReadOptions, 'maxBytes' | 'signal'>;
+  readonly limits: Pick<FollowRequest, 'maxBytes' | 'maxBatches' | 'signal'>;
   /** The offset of the next record. */
   wanted: number;
   cursor: Cursor;
@@ -114,10 +119,14 @@ export class Read {
 
   /** @param firstOffset that of the log, at present */
   constructor(options: ReadOptions, beginning: Beginning, firstOffset: number) {
-    const { from, maxBytes, signal } = options;
+    const { from, maxBytes, maxBatches, signal } = options;
     this.options = options;
     this.unwanted = beginning;
-    this.limits = { ...(maxBytes !== undefined && { maxBytes }), ...(signal !== undefined && { signal }) };
+    this.limits = {
+      ...(maxBytes !== undefined && { maxBytes }),
+      ...(maxBatches !== undefined && { maxBatches }),
+      ...(signal !== undefined && { signal }),
+    };
     // A trim since the check of a requested offset must fail the read, not move it.
     const isExact = typeof from === 'object' && 'offset' in from;
     this.wanted = isExact ? from.offset : Math.max(firstOffset, beginning.offset ?? beginning.beforeOffset);

@@ -36,7 +36,7 @@ export interface CarriedLogComponents {
   readonly bytesMax: () => number;
   readonly group: RaftGroup;
   /** The log of the group. */
-  readonly groupLog: Pick<Log, 'slices'>;
+  readonly groupLog: Pick<Log, 'readEach'>;
   /** The index of the last applied entry of the group. */
   readonly applied: Watermark;
   /** Appends to all logs of the group. */

@@ -1,4 +1,4 @@
-import { type FollowRequest, positionAfter, type ReadRequest, type Slice, Watermark } from '@commitlog/log';
+import { positionAfter, type ReadRequest, Watermark } from '@commitlog/log';
 import { baseOffsetOf, batches as batchesIn, encodeBatch, headerBytes, indexOf, stampBatch } from '@commitlog/record';
 import { randomBelow } from '@commitlog/runtime';
 import { SeededRandom } from '@commitlog/simulation';
@@ -44,11 +44,7 @@ class Group {
   batches(log: string, applied = new Watermark(this.state.applied.index)): CarriedBatches {
     const { entries } = this;
     const groupLog = {
-      async *slices({ from, throughIndex }: FollowRequest): AsyncGenerator<Slice, void, undefined> {
-        const { index } = from as { readonly index: number };
-        const bytes = Buffer.concat(entries.slice(index - 1, throughIndex));
-        yield { bytes, next: { index: throughIndex! + 1 } };
-      },
+      readEach: async (indexes: readonly number[]) => indexes.map((index) => Buffer.from(entries[index - 1]!)),
     };
     return new CarriedBatches({ carried: this.carried.of(log), groupLog, applied });
   }
