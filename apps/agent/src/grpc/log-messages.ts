@@ -27,6 +27,9 @@ import { type AddressOf, callOf } from './listener.js';
 /** Under a quota, a response has this much of the rate, so that many reads get their turns. */
 const responseMs = 25;
 
+/** A read of more records gains from reading ahead. */
+const fewRecordsMax = 1024;
+
 /** Returns the error of a refused batch as its response, so that the stream continues. */
 export async function answerAppend(
   session: Session,
@@ -120,6 +123,7 @@ export function readOptionsOf(
     stallTimeoutMs,
     linearizable: consistency === logV1.Consistency.LINEARIZABLE,
     maxBytes: Math.min(responseBytesMax || batchBytesMaxDefault, batchBytesMaxDefault, portionBytes),
+    maxBatches: maxBatchesOf(request),
     decompresses: !acceptsLz4,
     hasForksOnly: forkSource,
     acceptsGaps: request.acceptsGaps ?? false,
@@ -153,6 +157,14 @@ export function readResponseOf(slice: Slice): logV1.ReadResponse {
     blockedBy: slice.blockedBy && encodeBlocking(slice.blockedBy),
     hasTransactions: slice.hasTransactions,
   };
+}
+
+/** Each batch that a read returns has at least one offset. */
+function maxBatchesOf({ from, recordsMax }: logV1.ReadRequest): number | undefined {
+  if (recordsMax === undefined) return undefined;
+  if (recordsMax > 0 && from?.$case === 'offset') return recordsMax <= fewRecordsMax ? recordsMax : undefined;
+  const message = 'records_max: expected at least 1, in a read from an offset';
+  throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'records_max' } });
 }
 
 function fromOf({ from, lineage }: logV1.ReadRequest): ReadOptions['from'] {

@@ -25,6 +25,7 @@ import {
 } from './log-messages.js';
 import { pipeline } from './pipeline.js';
 import { answerProduceStream } from './produce-stream.js';
+import { limitedSlices } from './record-limit.js';
 
 export interface LogHandlersComponents extends Pick<Listener, 'addressOf'> {
   readonly sessionOf: (context: CallContext) => Session;
@@ -108,7 +109,7 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
     const [call, offset] = [callOf(request.log), requireOffset(request.offset)];
     try {
       let last: Slice | undefined;
-      for await (last of session.read(call, { from: { offset }, maxBytes: 1, ...byOffset })) {
+      for await (last of session.read(call, { from: { offset }, maxBytes: 1, maxBatches: 1, ...byOffset })) {
         if (last.bytes.length > 0 && isBlank(last.bytes)) throw recordAborted(offset, nextOffsetOf(last.bytes));
         for (const record of recordsFrom(last.bytes, offset)) {
           await this.#with.throttleOf('grpcRead', context).pass(record.value.length);
@@ -188,7 +189,7 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
     };
     const options = readOptionsOf(request, context, throttle);
     const slices = sessionOf(context).read(callOf(request.log, request.logId), options);
-    for await (const slice of acceptedSlices(request, slices)) {
+    for await (const slice of acceptedSlices(request, limitedSlices(request, slices))) {
       if (slice.bytes.length > 0) await throttle.passRead(slice.bytes.length, context.signal, announce);
       await responses.write(readResponseOf(slice));
     }

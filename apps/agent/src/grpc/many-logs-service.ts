@@ -25,6 +25,7 @@ import {
   readOptionsOf,
   readResponseOf,
 } from './log-messages.js';
+import { limitedSlices } from './record-limit.js';
 
 export interface ManyLogsServiceComponents extends Listener {
   readonly broker: Pick<Broker, 'session' | 'throttle'>;
@@ -41,6 +42,13 @@ const readsMax = 10_000;
 const readsPerTurn = 32;
 /** Maximum size of the responses that all reads of a stream prepare at the same time, in bytes. */
 const preparedBytesMax = 64 * 1024 * 1024;
+/**
+ * A read waits for its responses to be sent only after this many bytes. So the beginning, the
+ * records and the end of a short read travel in one bundle.
+ */
+const unsentBytesMax = 64 * 1024;
+/** The memory of a response besides its batches. */
+const responseOverheadBytes = 1024;
 
 const success: rpc.Status = { code: 0, message: '', details: [] };
 
@@ -192,12 +200,17 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
         const shared = { ...request, responseBytesMax: Math.min(responseBytesMax || shareBytes, shareBytes) };
         const options = { ...readOptionsOf(shared, context, throttle), failover: 'client' } as const;
         const slices = session.read(callOf(request.log, request.logId), options);
-        for await (const slice of acceptedSlices(request, slices)) {
+        let unsentBytes = 0;
+        for await (const slice of acceptedSlices(request, limitedSlices(request, slices))) {
           await read.accepted();
           const paused = slice.bytes.length > 0 && throttle.passRead(slice.bytes.length, read.signal, announce);
           if (paused) await paused;
           session.require('consume', request.log);
-          await respond(readResponseOf(slice));
+          const written = respond(readResponseOf(slice));
+          unsentBytes += responseOverheadBytes + slice.bytes.length;
+          if (unsentBytes < Math.min(shareBytes, unsentBytesMax)) continue;
+          await written;
+          unsentBytes = 0;
         }
       } catch (error) {
         if (!read.signal.aborted) end = statusOf(error);

@@ -13,8 +13,6 @@ export interface LogReadingInit<T> extends Omit<BatchStreamInit, 'signal'> {
   readonly codec: Codec<T>;
   /** Whether `batches` also returns blanks. Default: false. */
   readonly withBlanks?: boolean;
-  /** Whether `batches` returns bytes instead of records. Default: false. */
-  readonly isUndecoded?: boolean;
   /** The caller's signal. */
   readonly signal: AbortSignal | undefined;
 }
@@ -28,6 +26,9 @@ export interface LogReadingComponents extends ReadComponents {
 
 /** Why a read was ended from outside. */
 type Ending = 'left' | 'aborted' | 'disconnected';
+
+/** Shared, because a new reason for each read would capture a stack. */
+const readEnded = new Error('the read has ended');
 
 /** Reads a log and decodes its records. */
 export class LogReading<T> implements Reading<T> {
@@ -163,7 +164,7 @@ export class LogReading<T> implements Reading<T> {
   /** Ends the read, including a pending `next()`. */
   end(ending: Ending): void {
     this.#ending ??= ending;
-    this.#abort.abort();
+    this.#abort.abort(readEnded);
     this.#over();
   }
 
@@ -190,7 +191,7 @@ export class LogReading<T> implements Reading<T> {
     } finally {
       this.#over();
       // The read was closed while a stream was being opened.
-      this.#abort.abort();
+      this.#abort.abort(readEnded);
     }
     if (this.#ending === 'aborted') throw aborted(this.#init.signal, this.#where());
     if (this.#ending === 'disconnected') throw closed('the log', this.#where());

@@ -47,6 +47,8 @@ export interface BatchStreamInit {
   /** Whether the read ends at an open transaction instead of waiting for it. Default: false. */
   readonly endsAtStableEnd?: boolean;
   readonly limit: number;
+  /** Whether the caller uses the batches as they are stored, instead of records. Default: false. */
+  readonly isUndecoded?: boolean;
   readonly isLinearizable: boolean;
   /** Without `follow`, the read ends only after the leader has confirmed the end of the log. */
   readonly confirmsEnd: boolean;
@@ -103,6 +105,9 @@ const stallMs = { first: 2000, max: 16_000 };
 
 /** Ends an attempt whose read continues on a better server. */
 const moving = new ApiError('CANCELLED', 'the read moves to another server');
+
+/** Ends any other attempt. Shared, because a new reason would capture a stack. */
+const abandoned = new ApiError('CANCELLED', 'the read has left its stream');
 
 /**
  * The batches of one read. Opens a new stream where the previous one broke. For a response without
@@ -184,7 +189,7 @@ export class BatchStream {
       if (start.turn !== undefined) await this.#awaitTurn(start);
       if (signal.aborted) return start.end();
       const attempt = new AbortController();
-      const abort = (): void => attempt.abort();
+      const abort = (): void => attempt.abort(abandoned);
       signal.addEventListener('abort', abort, { once: true });
       let timer = this.#with.clock.after(this.#patienceMs(), abort);
       const unwatch = zone?.watch(() => {
@@ -264,6 +269,7 @@ export class BatchStream {
     // If the end is not confirmed, a resumed read must not end early on a server that is behind the
     // previous one.
     const isResumed = !isFirst && !follow && !confirmsEnd && this.nextOffset !== undefined;
+    const isLimited = this.nextOffset !== undefined && this.#left < 2 ** 32 && !this.#init.isUndecoded;
     return {
       log,
       logId: this.logId,
@@ -279,6 +285,7 @@ export class BatchStream {
       acceptsPauses: true,
       ...(withStubs && { withStubs }),
       ...(this.#init.uncommitted && { uncommitted: true }),
+      ...(isLimited && { recordsMax: this.#left }),
       responseBytesMax: limit === 1 ? 1 : responseBytes,
     };
   }

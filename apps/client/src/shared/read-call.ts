@@ -17,18 +17,27 @@ const extraMax = 120;
 /** A server allows 10,000 reads on a call, and counts a cancelled one until it has ended. */
 const readsMax = 8192;
 
-/** One call to a server, with the reads of many logs. It ends with the last of them. */
+export interface ReadCallComponents {
+  readonly call: SharedStream;
+  /** Called when the call cannot be used any more. */
+  readonly onOver: () => void;
+  /** Runs a function after the current turn. */
+  readonly defer: (work: () => void) => void;
+}
+
+/** One call to a server, with the reads of many logs. It ends a turn after the last of them. */
 export class ReadCall {
   readonly #call: SharedStream;
   readonly #onOver: () => void;
+  readonly #defer: (work: () => void) => void;
   readonly #reads = new Map<bigint, Inbox<logV1.ReadResponse>>();
   #extra = 0;
   #last = 0n;
 
-  /** @param onOver called when the call cannot be used any more */
-  constructor(call: SharedStream, onOver: () => void) {
+  constructor({ call, onOver, defer }: ReadCallComponents) {
     this.#call = call;
     this.#onOver = onOver;
+    this.#defer = defer;
     void this.#receive();
   }
 
@@ -43,11 +52,15 @@ export class ReadCall {
     const inbox = new Inbox<logV1.ReadResponse>();
     this.#reads.set(number, inbox);
     this.#call.write({ number, action: { $case: 'read', value: request } });
+    // The first response may only tell where the read begins. The records must not wait for a round
+    // trip then, so its successor is requested in advance.
+    this.#accept(number, 1);
+    let isFirst = true;
     let ahead = 1;
     // Does not wait for `finally`, which runs only if the reader asks for another response.
     const cancel = (): void => {
-      inbox.end();
       this.#release(number, ahead);
+      inbox.end();
     };
     signal.addEventListener('abort', cancel, { once: true });
     let isBehind = false;
@@ -65,7 +78,10 @@ export class ReadCall {
         if (response === undefined) return;
         isBehind = response.nextOffset < response.endOffset;
         // The server sends the notice of a pause in addition to the accepted responses.
-        if (response.pauseMs === undefined) this.#accept(number, 1);
+        if (response.pauseMs === undefined) {
+          if (!isFirst && !inbox.isOver) this.#accept(number, 1);
+          isFirst = false;
+        }
         yield response;
       }
       throw new ApiError('CANCELLED', 'the read was cancelled');
@@ -76,13 +92,19 @@ export class ReadCall {
   }
 
   #release(number: bigint, ahead: number): void {
-    if (!this.#reads.delete(number)) return;
-    // Without an effect if the server has ended the read.
-    this.#call.write({ number, action: { $case: 'cancel', value: true } });
+    const inbox = this.#reads.get(number);
+    if (inbox === undefined) return;
+    this.#reads.delete(number);
+    if (!inbox.isOver) this.#call.write({ number, action: { $case: 'cancel', value: true } });
     this.#extra -= ahead - 1;
     if (this.#reads.size > 0) return;
-    this.#onOver();
-    this.#call.end();
+    // The next read often follows at once, for example to confirm the end of the log.
+    const last = this.#last;
+    this.#defer(() => {
+      if (this.#last !== last) return;
+      this.#onOver();
+      this.#call.end();
+    });
   }
 
   #accept(number: bigint, value: number): void {

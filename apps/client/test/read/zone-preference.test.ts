@@ -62,7 +62,8 @@ function following(zoneName: string, { connected = all, prefersLeader = false, z
       },
     };
   };
-  const calls = new SharedCalls({ manyLogs: { readMany }, cluster, connectFrames: async () => true } as never);
+  const shared = { manyLogs: { readMany }, cluster, connectFrames: async () => true, defer: queueMicrotask };
+  const calls = new SharedCalls(shared as never);
   const ended = new AbortController();
   const stream = new BatchStream(
     {

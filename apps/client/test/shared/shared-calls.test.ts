@@ -287,6 +287,7 @@ test('an aborted read is cancelled on the server, although no next() is pending'
   await reads.answer(answer);
   await first;
   abort.abort();
+  await turn();
   expect(reads.hasEnded).toBe(true);
   await expect(iterator.next()).rejects.toMatchObject({ code: 'CANCELLED' });
   expect(reads.written.map(({ action }) => action?.$case)).toEqual(['read', 'more', 'cancel']);
@@ -298,9 +299,29 @@ test('the notice of a pause asks for no further response', async () => {
     .read({ log: 'orders' } as logV1.ReadRequest, how())
     [Symbol.asyncIterator]()
     .next();
+  await turn();
+  expect(reads.written.map(({ action }) => action?.$case)).toEqual(['read', 'more']);
   await reads.answer({ number: 1n, result: { $case: 'response', value: { pauseMs: 5000 } } });
   await first;
-  expect(reads.written.map(({ action }) => action?.$case)).toEqual(['read']);
+  expect(reads.written).toHaveLength(2);
+});
+
+test('a read that begins right after the last one has ended uses its call', async () => {
+  const deferred: (() => void)[] = [];
+  const { client, reads, framedTo } = given({ defer: (work) => void deferred.push(work) });
+  const read = () =>
+    client
+      .read({ log: 'orders' } as logV1.ReadRequest, how())
+      [Symbol.asyncIterator]()
+      .next();
+  const second = read().then(read);
+  await reads.answer({ number: 1n, result: { $case: 'end', value: { code: 0 } } });
+  deferred.shift()!();
+  expect(reads.hasEnded).toBe(false);
+  await reads.answer({ number: 2n, result: { $case: 'end', value: { code: 0 } } });
+  expect(await second).toMatchObject({ done: true });
+  deferred.shift()!();
+  expect([framedTo.length, reads.hasEnded]).toEqual([1, true]);
 });
 
 test.each([

@@ -23,6 +23,8 @@ export interface ReadOptions {
   readonly uncommitted?: Uncommitted | undefined;
   /** Maximum size of a slice in bytes. A single batch may be larger. Default: 1 MiB. */
   readonly maxBytes?: number;
+  /** The caller needs at most this many batches, so the disk need not give more at a time. */
+  readonly maxBatches?: number | undefined;
   /** Whether compressed batches are returned decompressed. Default: false. */
   readonly decompresses?: boolean;
   /** Whether the caller can read a compacted log, whose offsets have gaps. Default: by `scope`. */

@@ -32,7 +32,7 @@ export async function* readReplica(
   components: ReplicaReadComponents,
 ): Slices {
   const { from, follow = false, linearizable = false, maxBytes = batchBytesMaxDefault, hasForksOnly = false } = options;
-  const { withStubs = false, uncommitted = false } = options;
+  const { maxBatches, withStubs = false, uncommitted = false } = options;
   const { stalls, named, deadline } = components;
   const mayTimeOut = !follow && deadline !== undefined && Number.isFinite(deadline.deadlineMs);
   const timeout = mayTimeOut ? new BlockedReadTimeout(replica, deadline) : undefined;
@@ -56,7 +56,7 @@ export async function* readReplica(
     if (typeof from === 'object' && 'offset' in from && from.lineage !== undefined) {
       if (await replica.hasLost(from.offset, from.lineage, signal)) throw wentBack(from.offset, replica);
     }
-    const wanted = { from, follow, linearizable, uncommitted, maxBytes, withStubs, signal, ...tells };
+    const wanted = { from, follow, linearizable, uncommitted, maxBytes, maxBatches, withStubs, signal, ...tells };
     for await (const slice of replica.read(wanted)) {
       const { lineage } = replica;
       if (mustConfirm) await confirmName();

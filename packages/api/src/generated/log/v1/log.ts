@@ -303,7 +303,14 @@ export interface ReadRequest {
     | boolean
     | undefined;
   /** The same, but only for the transactions of Kafka's producers. Replaces `uncommitted`. */
-  uncommittedOfKafka?: boolean | undefined;
+  uncommittedOfKafka?:
+    | boolean
+    | undefined;
+  /**
+   * With `offset`: end the stream after this number of records from there, at least 1. A batch
+   * with records outside of them is cut, and then has no producer. Absent: no limit.
+   */
+  recordsMax?: number | undefined;
 }
 
 export interface ReadResponse {
@@ -1533,6 +1540,7 @@ function createBaseReadRequest(): ReadRequest {
     acceptsBlanks: undefined,
     uncommitted: undefined,
     uncommittedOfKafka: undefined,
+    recordsMax: undefined,
   };
 }
 
@@ -1608,6 +1616,9 @@ export const ReadRequest: MessageFns<ReadRequest> = {
     }
     if (message.uncommittedOfKafka !== undefined) {
       writer.uint32(232).bool(message.uncommittedOfKafka);
+    }
+    if (message.recordsMax !== undefined) {
+      writer.uint32(240).uint32(message.recordsMax);
     }
     return writer;
   },
@@ -1785,6 +1796,14 @@ export const ReadRequest: MessageFns<ReadRequest> = {
             message.uncommittedOfKafka = reader.bool();
             continue;
           }
+          case 30: {
+            if (tag !== 240) {
+              break;
+            }
+
+            message.recordsMax = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1849,6 +1868,7 @@ export const ReadRequest: MessageFns<ReadRequest> = {
     message.acceptsBlanks = object.acceptsBlanks ?? undefined;
     message.uncommitted = object.uncommitted ?? undefined;
     message.uncommittedOfKafka = object.uncommittedOfKafka ?? undefined;
+    message.recordsMax = object.recordsMax ?? undefined;
     return message;
   },
 };
