@@ -88,6 +88,14 @@ export interface AgentComponents {
   readonly onStopped?: () => void;
 }
 
+export interface StopOptions {
+  /**
+   * Whether all nodes stop together. Then this one neither transfers leadership nor leaves, because
+   * it would wait in vain for a successor. Default false.
+   */
+  readonly isWholeCluster?: boolean;
+}
+
 type Phase = 'starting' | 'serving' | 'stopping' | 'failed';
 
 /** The default of `stop-delay`. Clients of other protocols find another node themselves. */
@@ -163,8 +171,8 @@ export class Agent {
    * Transfers leadership, ends streams with `STOPPING`, syncs and closes everything. A second call
    * waits for the first.
    */
-  stop(): Promise<void> {
-    this.#stopping ??= this.#stop();
+  stop(options: StopOptions = {}): Promise<void> {
+    this.#stopping ??= this.#stop(options);
     return this.#stopping;
   }
 
@@ -450,23 +458,23 @@ export class Agent {
     return (node, metrics) => new KafkaListener(this.#configuration, { ...components, node, metrics });
   }
 
-  async #stop(): Promise<void> {
+  async #stop({ isWholeCluster }: StopOptions): Promise<void> {
     const { logger } = this.#with;
-    const wasServing = this.#phase === 'serving';
+    const needsSuccessor = this.#phase === 'serving' && !isWholeCluster;
     if (this.#phase !== 'failed') this.#phase = 'stopping';
     this.#abort.abort(new AgentError('stopped', 'the agent was stopped'));
     await this.#starting?.catch(() => {});
     logger.info({}, 'stopping');
     this.#servers?.setServing(false);
     this.#node?.broker.rates.stop();
-    if (wasServing && this.#configuration['leave-on-stop']) {
+    if (needsSuccessor && this.#configuration['leave-on-stop']) {
       await this.#node!.leave().catch((error: unknown) => {
         logger.error(
           { error },
           'this node could not leave, and is still a member: keep its data until `commitlog cluster remove NODE` succeeds without a warning',
         );
       });
-    } else if (wasServing) await this.#node!.handOver();
+    } else if (needsSuccessor) await this.#node!.handOver();
     await this.#closing.closeAll();
     logger.info({}, 'stopped');
     this.#with.onStopped?.();

@@ -166,6 +166,11 @@ export class KvStore implements Store {
     return this.#group;
   }
 
+  /** Campaigns at once. Call this when the first member of a new store is opened. */
+  found(): void {
+    this.#group.found();
+  }
+
   /** Size of the entries that this member has applied since it was opened. */
   get appliedBytes(): number {
     return this.#appliedBytes;

@@ -213,6 +213,8 @@ export class ClusterNode implements ClientServices {
     transport.contactFirst(otherNodesOf(log, system));
     this.#with.quarantine.watch();
     host.start();
+    // It would campaign only at its first tick.
+    if (this.identity.state === 'founding') log.found();
     connections.start();
     reconciler.start();
     system.start();

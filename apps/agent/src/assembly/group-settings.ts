@@ -15,8 +15,8 @@ import type { ReplicatedLogSettings } from '@commitlog/replicated-log';
 import { retentionIn } from '../configuration/retention.js';
 import type { Configuration } from '../configuration/settings.js';
 
-/** Maximum interval between two checks of the members. */
-const reconcileEveryMs = 1000;
+/** The interval between two checks of the members is `voter.stable-for`, within these limits. */
+const reconcileEveryMs = { min: 100, max: 1000 };
 /**
  * The status and the metrics of a node take the state of its disk from `default`. So this log also
  * checks often while it is idle: another log may fill the disk.
@@ -169,7 +169,7 @@ function reconcilerInit(configuration: Configuration, identity: Identity): Recon
   return {
     stableMs,
     graceMs: configuration['voter.replace-after'],
-    everyMs: Math.min(reconcileEveryMs, stableMs),
+    everyMs: Math.min(reconcileEveryMs.max, Math.max(reconcileEveryMs.min, stableMs)),
     founding: foundingState(configuration, identity),
   };
 }

@@ -49,7 +49,7 @@ export interface TestCluster {
 
 const silent: Logger = { debug() {}, info() {}, warn() {}, error() {} };
 const timeoutMsDefault = 60_000;
-const pollMs = 20;
+const pollMs = 5;
 
 /**
  * A cluster for tests: real agents, real files, real sockets. Resolves when all nodes serve, know
@@ -99,7 +99,7 @@ export async function createTestCluster({
         'admin-addr': '127.0.0.1:0',
         insecure: true,
         'gossip.profile': 'local',
-        'voter.stable-for': '100 ms',
+        'voter.stable-for': '10 ms',
         // All nodes use one disk, so another leader would not be faster.
         'raft.disk-timeout': '1 min',
         ...(kafka && { 'kafka.listen': `127.0.0.1:${kafkaPorts.get(node)}`, 'kafka.auto-create': true }),
@@ -135,7 +135,9 @@ export async function createTestCluster({
     await agent?.stop();
   };
   const stop = async (): Promise<void> => {
-    await Promise.all([...agents.keys()].map(stopNode));
+    const running = [...agents.values()];
+    agents.clear();
+    await Promise.all(running.map((agent) => agent.stop({ isWholeCluster: true })));
     await rm(directory, { recursive: true, force: true, maxRetries: 5 });
   };
   /** Waits until `find` finds something. `missing` says what is not yet so. */

@@ -358,3 +358,11 @@ describe('a node that leaves when it stops', () => {
     }
   });
 });
+
+it('stops a whole cluster without looking for successors', async () => {
+  const messages: string[] = [];
+  const cluster = await createTestCluster({ logger: { ...silent, info: (_, message) => messages.push(message) } });
+  await cluster.stop();
+  expect(messages.filter((message) => message === 'stopped')).toHaveLength(3);
+  expect(messages.filter((message) => message.includes('leadership'))).toEqual([]);
+});

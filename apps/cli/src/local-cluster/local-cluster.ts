@@ -152,7 +152,7 @@ export class LocalCluster {
       'acl.policy': this.layout.policy,
       'gossip.keyring': this.layout.keyring,
       'gossip.profile': 'local',
-      'voter.stable-for': '100 ms',
+      'voter.stable-for': '10 ms',
       ...this.#settings.settings,
     };
     const lines = Object.entries(settings).map(([path, value]) => `${path}: ${JSON.stringify(value)}\n`);

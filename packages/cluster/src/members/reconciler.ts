@@ -44,6 +44,12 @@ const leavesFirstMsMax = 5000;
 const followerEveryMs = 1000;
 
 /**
+ * One change often leads to the next: a new learner of a short log catches up within milliseconds.
+ * So the checks are more frequent for a while after a change.
+ */
+const afterChange = { everyMs: 10, forMs: 500 };
+
+/**
  * Keeps the members of a Raft group as they should be, while this node leads it. It runs on a
  * timer, on news from gossip, and after elections. Each pass looks only at the present state, so
  * that a missed event does no harm.
@@ -57,6 +63,7 @@ export class Reconciler {
   readonly #leavingSinceMs: Map<string, number> = new Map();
   /** The term for which this node has confirmed that it has all earlier commits. */
   #confirmedTerm: Term = 0;
+  #changedMs = Number.NEGATIVE_INFINITY;
   #isStarted = false;
 
   constructor(init: ReconcilerInit, components: ReconcilerComponents) {
@@ -79,13 +86,21 @@ export class Reconciler {
     const { signal } = this.#stopped;
     while (!signal.aborted) {
       try {
-        if (await this.#pass()) continue;
+        if (await this.#pass()) {
+          this.#changedMs = this.#with.clock.monotonicMs();
+          continue;
+        }
       } catch (error) {
         if (!signal.aborted) this.#with.logger.warn({ error }, 'could not check the members: trying again');
       }
-      const { group, wakeup } = this.#with;
-      await wakeup.next(group.member.isLeader ? this.#init.everyMs : followerEveryMs, signal);
+      await this.#with.wakeup.next(this.#pauseMs, signal);
     }
+  }
+
+  get #pauseMs(): number {
+    const { group, clock } = this.#with;
+    if (!group.member.isLeader) return followerEveryMs;
+    return clock.monotonicMs() - this.#changedMs < afterChange.forMs ? afterChange.everyMs : this.#init.everyMs;
   }
 
   /** @returns whether the members were changed; then the next pass follows at once */

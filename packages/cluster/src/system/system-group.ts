@@ -18,6 +18,8 @@ import type { SystemStore } from './system-store.js';
 export const systemId = 'system';
 /** Maximum interval between two checks whether the group can be created. */
 const everyMs = 200;
+/** The same while `default` has a leader, which is about to name the founders or to send them. */
+const withLeaderEveryMs = 5;
 /** Delay after a failure, such as a full disk. */
 const againMs = 5000;
 
@@ -142,10 +144,10 @@ export class SystemGroup {
   }
 
   async #run(): Promise<void> {
-    const { wakeup, logger } = this.#with;
+    const { log, wakeup, logger } = this.#with;
     const { signal } = this.#stopped;
     while (!signal.aborted && !this.#isFounded) {
-      let pauseMs = everyMs;
+      let pauseMs = log.member.leader === null ? everyMs : withLeaderEveryMs;
       try {
         await this.#found();
         signal.throwIfAborted();
@@ -211,6 +213,8 @@ export class SystemGroup {
     await storage.close();
     await directory.change({ hasSystem: true });
     await this.#open();
+    // It would campaign only at its first tick.
+    if (isFounder && founders.length === 1) this.#member!.found();
   }
 
   async #open(): Promise<void> {

@@ -29,3 +29,22 @@ it('another leader keeps the founders that the first one has named', async () =>
   await nodes.until(() => nodes.voters.length === 3);
   expect(nodes.metadata).toBe(metadata);
 });
+
+it('the only founder leads before its first tick', async () => {
+  const nodes = new SystemNodes({ n1: diskA });
+  await nodes.start('n1', diskA);
+  await nodes.until(() => nodes.voters.length === 1);
+  expect(nodes.clock.monotonicMs()).toBeLessThan(50);
+});
+
+it('a new learner votes before the next regular check of the members', async () => {
+  const nodes = new SystemNodes({ n1: diskA }, { stableMs: 10, everyMs: 1000 });
+  await nodes.start('n1', diskA);
+  await nodes.start('n2', diskB);
+  await nodes.start('n3', diskC);
+  const { member } = nodes.running.get('n1')!.opened!;
+  await nodes.until(() => member.status.configuration.configuration.learners.length === 2);
+  const addedMs = nodes.clock.monotonicMs();
+  await nodes.until(() => nodes.voters.length === 3);
+  expect(nodes.clock.monotonicMs() - addedMs).toBeLessThan(500);
+});

@@ -13,18 +13,22 @@ export const diskB: string = 'b'.repeat(32);
 export const diskC: string = 'c'.repeat(32);
 export const diskD: string = 'd'.repeat(32);
 
+type Timing = Pick<SystemGroupInit['reconciler'], 'stableMs' | 'everyMs'>;
+
 /** Nodes that share the state of a cluster, in virtual time. */
 export class SystemNodes {
   readonly clock: SimulatedClock = new SimulatedClock();
   readonly network: MemoryNetwork = new MemoryNetwork({ clock: this.clock });
   readonly #random = new SeededRandom('founding');
   readonly #voters: readonly MemberId[];
+  readonly #timing: Timing;
   readonly running: Map<string, SystemGroup> = new Map();
   /** The node that leads `default`. */
   leader = 'n1';
   metadata: string;
 
-  constructor(voters: Record<string, string>) {
+  constructor(voters: Record<string, string>, timing: Timing = { stableMs: 100, everyMs: 100 }) {
+    this.#timing = timing;
     this.#voters = Object.entries(voters).map(([node, disk]) => memberId(node, disk));
     this.metadata = encodeClusterState({ clusterId, targetVoters: 3, removed: new Set(), protocol: peerProtocol.min });
   }
@@ -78,7 +82,7 @@ export class SystemNodes {
       {
         identity,
         raft: { electionTimeoutMs: 500 },
-        reconciler: { stableMs: 100, graceMs: 60_000, everyMs: 100, founding: {} },
+        reconciler: { ...this.#timing, graceMs: 60_000, founding: {} },
       } as unknown as SystemGroupInit,
       {
         ...{ host, log, directory, clock, logger: silent, wakeup: new Wakeup({ clock }) },
