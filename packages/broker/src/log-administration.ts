@@ -112,7 +112,9 @@ export class LogAdministration {
 
   /** One page of the logs that the caller may use. */
   async list(options: ListOptions): Promise<Page<CatalogLog>> {
-    return await pageOf(this.#context, listedLogs({ ...options, limit: pageLogs.default }, this.#catalog), options);
+    // Each page of the catalog waits for its leader. Permissions may hide most logs of a page.
+    const limit = Math.min(Math.max(options.limit, pageLogs.default), pageLogs.max);
+    return await pageOf(this.#context, listedLogs({ ...options, limit }, this.#catalog), options);
   }
 
   /** Whether `list` omits any log, because the caller has no permission for it. */

@@ -111,16 +111,26 @@ export class Session {
     return locateLogs(logs, this.#caller, options, this.#with);
   }
 
-  /** As {@link locate}, for all partitions of a log. Any permission for one of them is enough. */
+  /**
+   * As {@link locate}, for all partitions of each log. Any permission for one of them is enough.
+   *
+   * @returns for each log, the locations of its partitions
+   */
   async locateAll(
-    log: LogName,
+    logs: readonly LogName[],
     options: { readonly isForAppend: boolean },
-  ): Promise<readonly (LogLocation | ApiError)[]> {
-    const logs = namesIn(log);
-    if (!this.permissions.may('any', log)) return logs.map(() => this.permissions.unusable(log.name));
-    const isForAppend = options.isForAppend && this.permissions.may('produce', logs[0]!);
-    const mayUse = (name: string): boolean => name === log.name || name.startsWith(`${log.name}/`);
-    return await locateLogs(logs, { ...this.#caller, mayUse }, { isForAppend }, this.#with);
+  ): Promise<readonly (readonly (LogLocation | ApiError)[])[]> {
+    const { permissions } = this;
+    const usable = new Set(permissions.filter('any', logs));
+    const names = [...usable].flatMap(namesIn);
+    const isForAppend = options.isForAppend && [...usable].every((log) => permissions.may('produce', namesIn(log)[0]!));
+    const permitted = new Set(names);
+    const caller = { ...this.#caller, mayUse: (name: string) => permitted.has(name) };
+    const locations = await locateLogs(names, caller, { isForAppend }, this.#with);
+    const byName = new Map(names.map((name, at) => [name, locations[at]!]));
+    return logs.map((log) =>
+      namesIn(log).map((name) => (usable.has(log) ? byName.get(name)! : permissions.unusable(log.name))),
+    );
   }
 
   /**

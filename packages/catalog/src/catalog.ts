@@ -172,7 +172,7 @@ export class SystemCatalog implements Catalog {
     const logs: CatalogLog[] = [];
     const pace = new Pace({ clock: this.#with.clock }, logsPerTurn);
     for (const { key, value } of entries) {
-      await pace.next();
+      if (!pace.tryNext()) await pace.next();
       const id = isDeleted ? key.slice(key.lastIndexOf(' ') + 1) : textOf(value);
       const found = await this.#store.get(keys.log(id), ownCopy);
       const log = found && decodeLog(found);

@@ -1,6 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import { errorCodes, type Handlers, KafkaError, type RequestOf, type ResponseOf } from '@commitlog/kafka';
-import { type Clock, Pace } from '@commitlog/runtime';
+import { type Clock, Pace, sleep } from '@commitlog/runtime';
 import { clusterOperations, topicOperations } from './authorized-operations.js';
 import type { KafkaClient } from './client.js';
 import { kafkaErrorOf } from './errors.js';
@@ -32,6 +32,11 @@ type Found = { readonly topic: Topic } | { readonly topic?: undefined; readonly 
 type KnownReplicas = Omit<KnownNodes, 'brokers'>;
 
 const brokerEndpoints = 1;
+/**
+ * Number of partitions that a list of all topics describes together. Those that are still empty
+ * share one question to the leader of the catalog.
+ */
+const slicePartitions = 256;
 
 /** Tells clients the brokers, the topics and their leaders. */
 export function metadataHandlers(client: KafkaClient, components: MetadataComponents): Handlers {
@@ -39,13 +44,15 @@ export function metadataHandlers(client: KafkaClient, components: MetadataCompon
   const { caller, session, topics } = client;
   const pace = new Pace({ clock, signal: caller.signal });
 
-  const findAll = async ({ topics: wanted, allowAutoTopicCreation }: RequestOf<'Metadata'>): Promise<Found[]> => {
+  const findAll = async (
+    wanted: readonly WantedTopic[],
+    { allowAutoTopicCreation }: RequestOf<'Metadata'>,
+  ): Promise<Found[]> => {
     const requestedMs = clock.monotonicMs();
     const find = ({ name, topicId }: WantedTopic): Promise<Topic> => {
       if (!name) return topics.findById(topicId);
       return allowAutoTopicCreation ? firstUse.findOrCreate(name, client, requestedMs) : topics.find(name);
     };
-    if (wanted === null) return (await topics.all()).map((topic) => ({ topic }));
     const found: Found[] = [];
     // Each topic counts once, so that a small request cannot cause a huge answer.
     for (const each of new Map(wanted.map((topic) => [topic.name || `/${topic.topicId}`, topic])).values()) {
@@ -62,23 +69,51 @@ export function metadataHandlers(client: KafkaClient, components: MetadataCompon
   };
 
   const describe = async (
-    topic: Topic,
+    some: readonly Topic[],
     request: RequestOf<'Metadata'>,
     replicas: KnownReplicas,
-  ): Promise<TopicAnswer> => {
+  ): Promise<TopicAnswer[]> => {
     // An empty log that is named gets its nodes, so that producers start at its leader.
-    const locations = await session.locateAll(topic, { isForAppend: request.topics !== null });
+    const locations = await session.locateAll(some, { isForAppend: request.topics !== null });
     const nodes = { ...replicas, brokers: client.brokers.all() };
-    const factor = topic.settings.replicas;
     const leaderEpoch = await leaderEpochOf(components);
-    const partitions = locations.map((location, index) => ({
-      ...partitionOf(index, location instanceof ApiError ? { factor } : { ...location, factor }, nodes),
-      leaderEpoch,
-    }));
-    const topicAuthorizedOperations = request.includeTopicAuthorizedOperations
-      ? topicOperations(topic, session.permissions)
-      : undefined;
-    return { name: topic.name, topicId: topic.id, partitions, topicAuthorizedOperations };
+    return some.map((topic, at) => {
+      const factor = topic.settings.replicas;
+      const partitions = locations[at]!.map((location, index) => ({
+        ...partitionOf(index, location instanceof ApiError ? { factor } : { ...location, factor }, nodes),
+        leaderEpoch,
+      }));
+      const topicAuthorizedOperations = request.includeTopicAuthorizedOperations
+        ? topicOperations(topic, session.permissions)
+        : undefined;
+      return { name: topic.name, topicId: topic.id, partitions, topicAuthorizedOperations };
+    });
+  };
+
+  const describeAll = async (request: RequestOf<'Metadata'>): Promise<TopicAnswer[]> => {
+    const all = await topics.all();
+    const replicas = await knownReplicas(client, components);
+    const answers: TopicAnswer[] = [];
+    for (const some of slicesOf(all)) {
+      await sleep(0, clock);
+      caller.signal.throwIfAborted();
+      answers.push(...(await describe(some, request, replicas)));
+    }
+    return answers;
+  };
+
+  const describeNamed = async (
+    wanted: readonly WantedTopic[],
+    request: RequestOf<'Metadata'>,
+  ): Promise<TopicAnswer[]> => {
+    const answers: TopicAnswer[] = [];
+    let replicas: KnownReplicas | undefined;
+    for (const found of await findAll(wanted, request)) {
+      await pace.next();
+      replicas ??= await knownReplicas(client, components);
+      answers.push(...(found.topic === undefined ? [found.refusal] : await describe([found.topic], request, replicas)));
+    }
+    return answers;
   };
 
   const describeCluster = (hasOperations: boolean) => {
@@ -96,13 +131,7 @@ export function metadataHandlers(client: KafkaClient, components: MetadataCompon
   return {
     async Metadata(request, { signal }) {
       await untilInformed(signal);
-      const answers: TopicAnswer[] = [];
-      let replicas: KnownReplicas | undefined;
-      for (const found of await findAll(request)) {
-        await pace.next();
-        replicas ??= await knownReplicas(client, components);
-        answers.push(found.topic === undefined ? found.refusal : await describe(found.topic, request, replicas));
-      }
+      const answers = await (request.topics === null ? describeAll(request) : describeNamed(request.topics, request));
       return { ...describeCluster(request.includeClusterAuthorizedOperations), topics: answers };
     },
 
@@ -118,6 +147,17 @@ export function metadataHandlers(client: KafkaClient, components: MetadataCompon
       };
     },
   };
+}
+
+/** Divides topics into slices that end when they have reached `slicePartitions`. */
+function* slicesOf(topics: readonly Topic[]): Generator<readonly Topic[], void, undefined> {
+  let [start, partitions] = [0, 0];
+  for (const [at, { logs }] of topics.entries()) {
+    partitions += logs.length;
+    if (partitions < slicePartitions && at < topics.length - 1) continue;
+    yield topics.slice(start, at + 1);
+    [start, partitions] = [at + 1, 0];
+  }
 }
 
 export async function knownReplicas(

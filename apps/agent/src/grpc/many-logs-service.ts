@@ -76,7 +76,7 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
     }
     const options = { isForAppend: forAppend };
     const whole = wholeLog === undefined ? undefined : await session.names.resolve(wholeLog, 'known');
-    const located = await (whole ? session.locateAll(whole, options) : session.locate(names, options));
+    const located = whole ? (await session.locateAll([whole], options))[0]! : await session.locate(names, options);
     const { servers, batchBytesMax, acceptsLz4 } = serversOf(await session.leaderOf(), this.#with);
     const led = whole ? this.#with.followers.report() : [];
     const inSyncByGroup = new Map(led.map(({ group, inSync }) => [group, { ids: inSync }]));

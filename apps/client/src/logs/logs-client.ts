@@ -47,8 +47,8 @@ import {
 import { adoptPartitions, createPartitioned, describePartitioned, isMissingOrDenied } from './partitions-client.js';
 import { restoreCalls } from './restore-calls.js';
 
-/** Number of logs on a page with sizes. */
-const sizedPageLogs = 500;
+/** Number of logs on a page. Each takes a round trip, and the server may ask other nodes for it. */
+const pageLogs = 500;
 
 type Call<T, C = Condition> = (client: LogsService, how: CallTimeout, condition: C) => Promise<T>;
 
@@ -114,10 +114,8 @@ export class LogsClient implements Logs {
   async *list(options: ListOptions = {}): AsyncGenerator<LogDescription, void, undefined> {
     requireOptions('logs.list', options);
     const { prefix = '', deleted = false, forkSources, partitioned = false, sizes } = options;
-    // For each page with sizes, the server may have to ask the other nodes.
-    const limit = sizes ? sizedPageLogs : 0;
     for (let after = '', isFirst = true; isFirst || after !== ''; isFirst = false) {
-      const request = { prefix, deleted, after, limit, forkSources, sizes };
+      const request = { prefix, deleted, after, limit: pageLogs, forkSources, sizes };
       const kind = partitioned ? partitionedLogs : plainLogs;
       const { logs, next } = await this.#call((client, how) => kind.list(client, request, how), { isShortRead: true });
       yield* logs;

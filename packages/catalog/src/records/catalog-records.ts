@@ -209,12 +209,17 @@ function sharing<T>(): (value: T) => T {
 /** Requests to a log read the same records again and again, so recent results are shared. */
 export function parserOf<T>(schema: z.ZodType<T>): (value: Uint8Array) => T {
   const parsed = new Map<string, T>();
+  let compiled: z.ZodType<T> | undefined;
   return (value) => {
     const text = textOf(value);
     const known = parsed.get(text);
     if (known !== undefined) return known;
-    const record = schema.parse(JSON.parse(text));
-    if (parsed.size === parsedMax) parsed.clear();
+    const record = (compiled ?? schema).parse(JSON.parse(text));
+    if (parsed.size === parsedMax) {
+      parsed.clear();
+      // A compiled schema is ten times as fast, but compiling it would delay the start of a node.
+      compiled ??= z.compile(schema);
+    }
     parsed.set(text, record);
     return record;
   };
