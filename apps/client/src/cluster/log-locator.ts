@@ -10,6 +10,8 @@ export interface LogLocatorComponents {
   /** The servers of the cluster. */
   readonly cluster: Pick<Directory, 'connected' | 'setClusterServers'>;
   readonly clock: Clock;
+  /** Its delay of 0 lasts only until the end of the turn. That of `clock` takes a millisecond. */
+  readonly backgroundClock: Clock;
 }
 
 /** A log that is looked for. */
@@ -40,7 +42,7 @@ interface Lookup {
 
 type Answers = ReadonlyMap<string, ClusterAnswer | ApiError>;
 
-/** Time in which logs join the next lookup, in ms. Slow servers get fewer, larger lookups. */
+/** Time in which logs join the next lookup while an earlier one is unanswered, in ms. */
 const gatherMs = 5;
 /** Maximum number of logs in a lookup. */
 const logsMax = 1000;
@@ -70,6 +72,7 @@ export class LogLocator {
   readonly #with: LogLocatorComponents;
   readonly #answerTime: AnswerTime;
   #next: Asked[] = [];
+  #unanswered = 0;
   #turn = 0;
   #waiting = 0;
 
@@ -142,9 +145,16 @@ export class LogLocator {
   #ask(wanted: Wanted): Promise<ClusterAnswer> {
     return new Promise((resolve, reject) => {
       this.#next.push({ ...wanted, resolve, reject });
-      if (this.#next.length > 1) return;
-      this.#with.clock.after(Math.max(gatherMs, this.#answerTime.meanMs / 2), () => this.#askAll());
+      if (this.#next.length === 1) this.#askSoon();
     });
+  }
+
+  /** A lone lookup waits only for the end of the turn. Slow servers get fewer, larger lookups. */
+  #askSoon(): void {
+    const { clock, backgroundClock } = this.#with;
+    const slowMs = this.#answerTime.meanMs / 2;
+    if (this.#unanswered === 0 && slowMs < gatherMs) backgroundClock.after(0, () => this.#askAll());
+    else clock.after(Math.max(gatherMs, slowMs), () => this.#askAll());
   }
 
   #askAll(): void {
@@ -179,6 +189,7 @@ export class LogLocator {
   /** Never throws. */
   async #answer(lookup: Lookup): Promise<void> {
     const { asked } = lookup;
+    this.#unanswered += 1;
     try {
       const answers = await this.#answersTo(lookup);
       for (const { log, resolve, reject } of asked) {
@@ -188,6 +199,8 @@ export class LogLocator {
       }
     } catch (error) {
       for (const { reject } of asked) reject(error);
+    } finally {
+      this.#unanswered -= 1;
     }
   }
 

@@ -19,6 +19,7 @@ function given(answer: (log: string, server: string | undefined) => Location | P
   const waiting: { readonly server: string | undefined; readonly elect: (term: bigint) => void }[] = [];
   const locator = new LogLocator({
     clock,
+    backgroundClock: clock,
     cluster: {
       connected: new Set(['n1:1', 'n2:1']),
       setClusterServers: (addresses: readonly string[]) => {
@@ -48,6 +49,17 @@ const wanted = (log: string, others: Partial<Wanted> = {}) => {
 };
 const leaderOf = ({ servers }: { readonly servers: readonly { id: string; isLeader: boolean }[] }) =>
   servers.find(({ isLeader }) => isLeader)?.id;
+
+test('asks at once if no lookup is unanswered, and otherwise gathers logs', async () => {
+  const { clock, asked, locator } = given((log) => (log === 'slow' ? new Promise<never>(() => {}) : ledBy('n1')));
+  for (const log of ['first', 'slow', 'second', 'third']) {
+    void locator.locate(wanted(log));
+    await clock.pass(1);
+  }
+  expect(asked.map(({ logs }) => logs)).toEqual([['first'], ['slow']]);
+  await clock.pass(5);
+  expect(asked.at(-1)!.logs).toEqual(['second', 'third']);
+});
 
 test('asks one question about all logs that are looked for at the same time', async () => {
   const { clock, asked, reported, locator } = given((log) => ledBy(log === 'log 1' ? 'n2' : 'n3'));
