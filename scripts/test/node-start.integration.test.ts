@@ -43,6 +43,11 @@ it('a node starts without the large libraries that only some nodes need, and wit
   ]);
 });
 
+it('no program imports node:http, which would load the code of fetch', async () => {
+  const commands = ['apps/cli/src/node/command-line.ts', 'apps/cli/src/commands/all.ts'];
+  expect(await loadedBy(...commands, 'apps/agent/src/node/program-main.ts')).not.toContain('node:http');
+});
+
 it.each(['apps/cli/src/main.ts', 'apps/agent/src/main.ts'])(
   '%s reaches its version check on Node.js 18',
   async (main) => {

@@ -1,10 +1,13 @@
 import { once } from 'node:events';
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { ConnectionLimit } from '@commitlog/runtime';
 import type { AgentComponents } from '../agent.js';
 import { adminConnectionsMax } from '../connection-limits.js';
 import type { EndpointAnswer, EndpointRequest } from '../observability/endpoints.js';
+
+// An import would also load the code of `fetch`, which takes as long as Node.js needs to start.
+const { createServer } = process.getBuiltinModule('node:http');
 
 /** Timeout for sending a request. A scrape takes milliseconds. */
 const requestMsMax = 5000;

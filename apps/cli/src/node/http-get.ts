@@ -1,4 +1,3 @@
-import { Agent, get } from 'node:http';
 import { text } from 'node:stream/consumers';
 
 const answerMsMax = 1000;
@@ -9,6 +8,8 @@ const answerMsMax = 1000;
  * @throws if there is no answer within a second, or its status is an error
  */
 export function httpGet(url: string): Promise<string> {
+  // An import would also load the code of `fetch`, and delay every command.
+  const { Agent, get } = process.getBuiltinModule('node:http');
   const signal = AbortSignal.timeout(answerMsMax);
   return new Promise((resolve, reject) => {
     // Only the global agent uses proxies.

@@ -1,10 +1,8 @@
-/** With options, `toLocaleString` creates a format for each call, which is slow in a long table. */
-let whole: Intl.NumberFormat | undefined;
-
 /** A whole number with thousands separators: `1,048,576`. */
 export function count(value: number): string {
-  whole ??= new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
-  return whole.format(value);
+  const whole = Math.round(value);
+  // The first use of a locale delays a command by 10 ms.
+  return Number.isSafeInteger(whole) ? `${whole}`.replaceAll(/\B(?=(\d{3})+$)/g, ',') : whole.toLocaleString('en-US');
 }
 
 /** A number and a noun: `1 segment`, `6 segments`. */

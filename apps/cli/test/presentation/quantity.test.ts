@@ -3,6 +3,7 @@ import { count, delay, duration, moment, range, some } from '../../src/presentat
 
 it('formats numbers for people', () => {
   expect(count(1_048_576)).toBe('1,048,576');
+  expect([999, 999.5, -123_456, Number.POSITIVE_INFINITY].map(count)).toEqual(['999', '1,000', '-123,456', '∞']);
   expect(some(1, 'segment')).toBe('1 segment');
   expect(some(0, 'batch', 'batches')).toBe('0 batches');
   expect([range(1, 0), range(7, 7), range(7, 1200)]).toEqual(['-', '7', '7 to 1,200']);
