@@ -228,6 +228,7 @@ export class GroupCoordinator {
     return await this.#rounds.run({
       groups: [...valid.map(({ group }) => group), ...Array.from(replaying, ({ group }) => replayGroupOf(group))],
       isCreating: valid.some(({ report }) => !report.isLeaving),
+      caller: valid.every((request) => this.#isHeartbeat(request)) ? valid[0]?.report.id : undefined,
       change: (find, nowMs) => {
         const heard = requests.map((request) =>
           request instanceof ApiError
@@ -315,6 +316,12 @@ export class GroupCoordinator {
     };
     this.#checked.set(member, request);
     return request;
+  }
+
+  /** Whether a request may come from a timer: it has no join, no leave and no release. */
+  #isHeartbeat({ group, report: { id, isLeaving, held } }: MemberRequest): boolean {
+    const isKnown = this.#rounds.current(group)?.reportOf(id) !== undefined;
+    return isKnown && !isLeaving && !held.some(({ isReleased }) => isReleased);
   }
 
   /** What a member can do, as far as all nodes know it. */

@@ -352,7 +352,7 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
 
   async #expire(id: string, number: number): Promise<void> {
     const { table, logger } = this.#with;
-    const aborted = await this.#runOwn({ isUrgent: true }, () => {
+    const aborted = await this.#runOwn({ isBackground: false }, () => {
       const stored = table.all.get(id);
       if (!isOpen(stored) || stored.number !== number) return undefined;
       return this.#timeOut(id, { ...stored, unfinished: { ...stored.unfinished, isTimedOut: true } });
@@ -377,7 +377,7 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
     // No answer waits until this is stored: a successor would only repeat the markers.
     table.set(id, { ...table.all.get(id)!, unfinished: undefined });
     for (const tell of finish.waiting) tell(true);
-    await this.#runOwn({ isUrgent: false }, () => undefined);
+    await this.#runOwn({ isBackground: true }, () => undefined);
   }
 
   /** Waits for the final markers of an id. Call it right after a round. @returns whether it has all */
@@ -398,7 +398,7 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
 
   /** Runs a step that no client waits for. @returns `undefined` if it has failed */
   async #runOwn<Answer>(
-    { isUrgent }: { readonly isUrgent: boolean },
+    { isBackground }: { readonly isBackground: boolean },
     change: () => Answer,
   ): Promise<Answer | undefined> {
     const { rounds, isLeading } = this.#with;
@@ -407,7 +407,7 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
       return undefined;
     }
     // After a failed round, `rounds/takeover.ts` reads the transactions again.
-    return await rounds.run({ ...stepOf(change), isUrgent }).catch(() => undefined);
+    return await rounds.run({ ...stepOf(change), isBackground }).catch(() => undefined);
   }
 
   #run<Answer>(change: () => Answer): Promise<Answer> {
@@ -422,7 +422,7 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
       throw new TransactionError('not-coordinator', 'another node coordinates the transactions');
     }
     try {
-      return await rounds.run({ ...step, isUrgent: true });
+      return await rounds.run(step);
     } catch (error) {
       return rethrow(error);
     }

@@ -48,8 +48,7 @@ export interface Committed extends Commit {
 
 interface KafkaStep<Answer> {
   readonly isCreating?: boolean;
-  readonly isUrgent?: boolean;
-  readonly caller?: string;
+  readonly caller?: string | undefined;
   readonly growth?: (group: Group) => Growth;
   readonly change: (group: Group | undefined, nowMs: number) => Answer;
 }
@@ -93,7 +92,11 @@ export class KafkaGroups {
   }
 
   heartbeat(name: string, claim: MemberClaim): Promise<void> {
-    return this.#run(name, { change: (group, nowMs) => existing(group).kafka.heartbeat(claim, nowMs) });
+    return this.#run(name, {
+      // Not the caller of its commits: a heartbeat next to one does not make that sequential.
+      caller: `heartbeat ${name}/${claim.memberId}`,
+      change: (group, nowMs) => existing(group).kafka.heartbeat(claim, nowMs),
+    });
   }
 
   /**
@@ -105,6 +108,7 @@ export class KafkaGroups {
     const isJoin = request.epoch === memberEpochs.joining;
     const assigned = await this.#ask<Assigned>(name, undefined, {
       isCreating: isJoin,
+      caller: request.epoch > memberEpochs.joining ? `heartbeat ${name}/${request.memberId}` : undefined,
       growth: (group) => memberGrowth(group, group.kafka.growthBy(request)),
       send: (group, ticket, nowMs) => {
         if (isJoin) admitMember(group, nowMs);
@@ -166,8 +170,6 @@ export class KafkaGroups {
   async committed(name: string, reader?: MemberClaim, requiresStable = false): Promise<ReadonlyMap<string, Committed>> {
     const { index } = this.#with;
     const commits = await this.#run(name, {
-      // aiokafka asks for one partition after the other, and Faust repeats what it reads meanwhile.
-      isUrgent: true,
       change: (group): readonly Omit<Committed, 'indexed'>[] => {
         if (group === undefined) return [];
         if (reader !== undefined) group.kafka.requireReader(reader);
@@ -281,12 +283,12 @@ export class KafkaGroups {
   }
 
   async #run<Answer>(name: string, step: KafkaStep<Answer>): Promise<Answer> {
-    const { isCreating = false, isUrgent = false, caller, growth, change } = step;
+    const { isCreating = false, caller, growth, change } = step;
     const { rounds, index, clock, isLeading } = this.#with;
     await index.loaded();
     if (!isLeading()) throw notCoordinator();
     return await rounds.run({
-      ...{ groups: [name], isCreating, isUrgent, caller, isKafka: true },
+      ...{ groups: [name], isCreating, caller, isKafka: true },
       growth: (find) => {
         const group = find(name);
         return group && growth?.(group);

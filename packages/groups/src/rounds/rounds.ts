@@ -35,14 +35,14 @@ import { memberTimeoutMsDefault } from '../state/lease.js';
 import type { TransactionTable } from '../transactions/transaction-table.js';
 import { CoordinatorFence } from './coordinator-fence.js';
 import { KeyCount } from './key-count.js';
-import { SequentialCallers } from './sequential-callers.js';
+import { TimedCallers } from './timed-callers.js';
 
 const recountMs = 10_000;
 /** Interval between two counts that only the warning needs. Each reads all groups and cursors. */
 const idleRecountMs = 60_000;
 /**
- * A round begins this long after its first request, in ms, unless a sequential caller waits for it.
- * It costs a transaction, however many requests share it.
+ * Steps that can wait are collected for this long, in ms. A round costs a transaction, however many
+ * steps share it.
  */
 const gatherMs = 30;
 /** Interval at which groups without members leave the memory. */
@@ -79,10 +79,10 @@ export interface Step<Answer> {
   readonly isCreating: boolean;
   /** Whether it comes from a Kafka client, whose groups expire. Default: false. */
   readonly isKafka?: boolean;
-  /** Names a caller that may wait for each answer; see {@link SequentialCallers}. */
+  /** Names the sender of a heartbeat or commit, which may wait: see {@link TimedCallers}. */
   readonly caller?: string | undefined;
-  /** Whether its round begins without waiting for further requests. Default: false. */
-  readonly isUrgent?: boolean;
+  /** Whether no client needs its answer, so that it waits for further steps. Default: false. */
+  readonly isBackground?: boolean;
   /** The values that it adds. Without room for them, the step fails. */
   readonly growth?: (find: FindGroup) => Growth | undefined;
   /**
@@ -100,9 +100,10 @@ interface Waiting extends Step<unknown> {
 }
 
 /**
- * Runs requests on groups and transactions in rounds. Requests that arrive shortly after each other
- * share a round, and its changes are written together. A round without changes confirms that this
- * node still coordinates. So no answer comes from a node that was replaced before the request.
+ * Runs requests on groups and transactions in rounds, one at a time. Requests that arrive during a
+ * round share the next one, and its changes are written together. A round without changes confirms
+ * that this node still coordinates. So no answer comes from a node that was replaced before the
+ * request.
  */
 export class Rounds {
   readonly #with: RoundsComponents;
@@ -111,9 +112,9 @@ export class Rounds {
   readonly #groups: Map<string, Group> = new Map();
   /** Groups for which the limit on subscriptions was logged. */
   readonly #overLimit: WeakSet<Group> = new WeakSet();
-  readonly #callers = new SequentialCallers();
+  readonly #callers = new TimedCallers();
   #waiting: Waiting[] = [];
-  /** Whether one of the waiting steps is urgent, or from a sequential caller. */
+  /** Whether one of the waiting steps needs its round at once. */
   #isUrgent = false;
   #endGathering: (() => void) | undefined;
   #isRunning = false;
@@ -133,8 +134,8 @@ export class Rounds {
   run<Answer>(step: Step<Answer>): Promise<Answer> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ ...step, resolve: resolve as Waiting['resolve'], reject });
-      const { caller, isUrgent = false } = step;
-      if (isUrgent || (caller !== undefined && this.#callers.isUrgent(caller, this.#with.clock.monotonicMs()))) {
+      const { caller, isBackground = false } = step;
+      if (caller === undefined ? !isBackground : this.#callers.isUrgent(caller, this.#with.clock.monotonicMs())) {
         this.#isUrgent = true;
         this.#endGathering?.();
       }
@@ -192,7 +193,8 @@ export class Rounds {
   async #run(): Promise<void> {
     this.#isRunning = true;
     while (this.#waiting.length > 0) {
-      if (!this.#isUrgent) await this.#gather();
+      // Even urgent steps share a round with those that the same callback adds.
+      await (this.#isUrgent ? undefined : this.#gather());
       this.#isUrgent = false;
       const steps = this.#waiting.splice(0);
       try {

@@ -1,7 +1,11 @@
+import { groupsV1 } from '@commitlog/api';
 import { sleep } from '@commitlog/runtime';
 import { expect, it, vi } from 'vitest';
 import { CoordinatorFence } from '../../src/rounds/coordinator-fence.js';
 import { TestGroups } from '../groups.js';
+
+/** `TestSystem` lets time pass in steps of this size. */
+const roundMs = 10;
 
 interface Consumers {
   readonly count: number;
@@ -54,6 +58,40 @@ it.each([1, 3])('does not delay %i consumers that wait for each commit', async (
 it('does not delay such a consumer among others that commit by a timer', async () => {
   const { commits } = await commitTogether({ count: 1, pauseMs: 10 }, { count: 200, pauseMs: 1000 });
   expect(commits[0]).toBe(100);
+});
+
+it('does not delay a few consumers that commit by a timer', async () => {
+  const { system, coordinator } = await TestGroups.open(['orders']);
+  const log = (await system.catalog.find('orders'))!.log.id;
+  for (const offset of [1, 2, 3]) {
+    await system.pass(5000);
+    const beganMs = system.clock.monotonicMs();
+    const committed = coordinator.kafka.commit('billing', { memberId: '', generation: -1 }, [
+      { log, offset, metadata: '' },
+    ]);
+    expect(await system.result(committed.then(() => system.clock.monotonicMs()))).toBe(beganMs + roundMs);
+  }
+});
+
+it('answers a member that joins or leaves at once, also among many heartbeats', async () => {
+  const { system, coordinator } = await TestGroups.open([]);
+  const delayOf = async (id: number, isLeaving = false): Promise<number> => {
+    const member = { group: `g${id}`, memberId: `${id}`.padEnd(16, '-'), logs: ['orders'], isLeaving };
+    const beganMs = system.clock.monotonicMs();
+    await coordinator.sync(groupsV1.SyncRequest.fromPartial({ members: [member] }), {
+      kind: 'client',
+      subject: 'worker',
+    });
+    return system.clock.monotonicMs() - beganMs;
+  };
+  const heartbeats = () => system.result(Promise.all(Array.from({ length: 50 }, (_, id) => delayOf(id))));
+  for (let second = 0; second < 2; second += 1) {
+    await heartbeats();
+    await system.pass(1000);
+  }
+  expect(new Set(await heartbeats())).toEqual(new Set([30 + roundMs]));
+  await system.pass(600);
+  expect([await system.result(delayOf(50)), await system.result(delayOf(0, true))]).toEqual([roundMs, roundMs]);
 });
 
 it.each([1000, 200])('gathers for 30 ms if 1,000 consumers commit every %i ms', async (pauseMs) => {
