@@ -81,6 +81,10 @@ export class ClientWorld implements GroupWorld {
     return response;
   }
 
+  onNotice(listener: () => void): void {
+    if (this.random.chance(0.7)) this.#process.onNotice = listener;
+  }
+
   async appendDeadLetters(request: groupsV1.AppendDeadLettersRequest): Promise<groupsV1.AppendDeadLettersResponse> {
     const { world, coordinators, sometimes } = this.#with;
     if (!world.isHealed && world.random.chance(world.plan.letterKillRate)) {

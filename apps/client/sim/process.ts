@@ -3,6 +3,8 @@ import type { World } from '@commitlog/simulation/cluster';
 
 /** Time between two callbacks after a pause, so that promises settle between them. */
 const betweenMs = 0.01;
+/** Time that a notice of the coordinator takes. */
+const noticeMs = 10;
 
 /**
  * A process that can be paused and killed. After a pause it runs the timers that were due and the
@@ -16,7 +18,9 @@ export class SimulatedProcess {
   /** Whether its members name no format of progress, like a read with a cursor. */
   namesNoFormat = false;
   /** Its connection to the coordinator, as the coordinator sees it. */
-  connection: { closedMs: number | undefined } = { closedMs: undefined };
+  connection: { closedMs: number | undefined; notify(): void } = this.#connect();
+  /** Hears the notices of the coordinator. Absent: it takes none, like an earlier SDK. */
+  onNotice: (() => void) | undefined;
   readonly #world: World;
   #held: (() => void)[] | undefined;
 
@@ -74,7 +78,7 @@ export class SimulatedProcess {
 
   reconnect(): void {
     this.connection.closedMs ??= this.#world.nowMs;
-    this.connection = { closedMs: undefined };
+    this.connection = this.#connect();
   }
 
   /** The operating system closes its connection. */
@@ -88,6 +92,10 @@ export class SimulatedProcess {
   vanish(): void {
     this.#world.trace('vanish', { process: this.name });
     this.isDead = true;
+  }
+
+  #connect(): SimulatedProcess['connection'] {
+    return { closedMs: undefined, notify: () => void this.#after(noticeMs, () => this.onNotice?.()) };
   }
 
   #after(delayMs: number, callback: () => void): Timer {

@@ -13,7 +13,7 @@ import { subjectOf } from '@commitlog/auth/server';
 import { gapsRefused } from '@commitlog/broker';
 import type { SystemStore } from '@commitlog/cluster';
 import { replayGroupOf } from '@commitlog/record';
-import { type Clock, type Logger, Pace } from '@commitlog/runtime';
+import { type Clock, type Logger, Pace, type Timer } from '@commitlog/runtime';
 import { GroupAdministration, requireNoKafkaMembers } from './administration/administration.js';
 import { CursorRestore } from './administration/cursor-restore.js';
 import { GroupPauses } from './administration/group-pauses.js';
@@ -89,6 +89,8 @@ interface MemberRequest {
 const waitingSyncEveryMs = 100;
 /** Delay after a log has not answered. */
 const askAgainMs = 500;
+/** Members hear of new and deleted logs after this delay, in ms. These often come together. */
+const logsNoticeMs = 5;
 /** Number of logs that are asked for a position in one turn of the event loop. */
 const startsPerTurn = 32;
 /** Size of the progress in an answer: half of the largest message. */
@@ -128,6 +130,7 @@ export class GroupCoordinator {
   /** The groups whose lack of members was logged. */
   readonly #shortOfMembers: WeakSet<Group> = new WeakSet();
   readonly #unwatchPolicy: () => void;
+  #logsTimer: Timer | undefined;
 
   /** @param node the id of this node */
   constructor(node: string, components: GroupCoordinatorComponents) {
@@ -135,7 +138,9 @@ export class GroupCoordinator {
     const access = new GroupAccess(components.security);
     const index = new LogIndex({
       ...components,
-      onChange: (id) => this.#selections.changed(id),
+      onChange: (id) => {
+        if (this.#selections.changed(id)) this.#notifyOfLogs();
+      },
       onPurged: (id) => this.#rounds.purged(id),
     });
     this.#askingPace = new Pace({ clock: components.clock }, startsPerTurn);
@@ -152,6 +157,7 @@ export class GroupCoordinator {
             if (!asked.has(wanted.log)) void this.#findStart(group, wanted, asked);
           }
           this.#warnOfUnassigned(group);
+          group.notifyOutdated();
         }
         this.kafka.settled(groups);
         this.#transactions.settled(ids);
@@ -202,6 +208,7 @@ export class GroupCoordinator {
     this.#transactions.close();
     this.#unwatchPolicy();
     this.#index.close();
+    this.#logsTimer?.cancel();
     this.#expiry.close();
     this.kafka.close();
   }
@@ -249,8 +256,8 @@ export class GroupCoordinator {
   }
 
   /** The state of a stream from a process to this coordinator. Close it when the stream ends. */
-  openStream(): StreamedMembers {
-    return new StreamedMembers(this.#with.clock);
+  openStream(send: (notice: groupsV1.SyncStreamResponse) => void): StreamedMembers {
+    return new StreamedMembers(this.#with.clock, send);
   }
 
   /**
@@ -389,6 +396,13 @@ export class GroupCoordinator {
     return undefined;
   }
 
+  #notifyOfLogs(): void {
+    this.#logsTimer ??= this.#with.clock.after(logsNoticeMs, () => {
+      this.#logsTimer = undefined;
+      for (const group of this.#rounds.groups) group.notifyOfLogs();
+    });
+  }
+
   #warnOfUnassigned(group: Group): void {
     const waiting = group.unassignedCount;
     if (waiting === 0) this.#shortOfMembers.delete(group);
@@ -417,6 +431,7 @@ export class GroupCoordinator {
       // A group that begins at the end must get all records of a transaction that commits later.
       if (this.#index.get(id)?.name === log.name) group.startAt(wanted, isContinued ? 0 : (stableEndOffset ?? offset));
       asked.delete(id);
+      if (asked.size === 0) group.notifyNextOwners();
     } catch (error) {
       logger.warn({ error, group: group.name, log: log.name }, 'a consumer group cannot begin to read a log yet');
       clock.after(askAgainMs, () => asked.delete(id));

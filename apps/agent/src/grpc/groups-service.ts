@@ -102,7 +102,8 @@ export function groupsService(components: GroupsServiceComponents): Handlers<Def
 
     async syncStream(requests, { principal, signal }, responses) {
       // Streams are never passed on, so this one ends with the process of its members.
-      const members = coordinator.openStream();
+      // If a notice cannot be sent, the stream has ended, which also ends the loop.
+      const members = coordinator.openStream((notice) => void responses.write(notice).catch(() => {}));
       signal.addEventListener('abort', () => members.close(), { once: true });
       try {
         for await (const request of requests) {

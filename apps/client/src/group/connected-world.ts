@@ -21,6 +21,7 @@ export class ConnectedWorld implements GroupWorld {
   readonly host: string;
   readonly #scope: ClientScope;
   #syncStream: SyncStream | undefined;
+  #onNotice: (() => void) | undefined;
 
   constructor(scope: ClientScope) {
     const { clock, random, host } = scope.components;
@@ -39,14 +40,18 @@ export class ConnectedWorld implements GroupWorld {
       const endMs = this.clock.monotonicMs() + timeoutMs;
       const response = await groups.sync(request, { timeoutMs });
       cluster.coordinatorId = response.coordinator;
-      const hasLogs = response.members.some(({ logs }) => logs.length > 0);
-      return (hasLogs ? await this.#repeatOnStream(request, endMs) : undefined) ?? response;
+      const isAccepted = response.members.some(({ error }) => error === undefined);
+      return (isAccepted ? await this.#repeatOnStream(request, endMs) : undefined) ?? response;
     } catch (error) {
       // The next call goes to any server, which passes it on.
       cluster.coordinatorId = undefined;
       if (stream !== undefined && isElsewhere(error)) return await this.sync(request, timeoutMs);
       return rethrow(error instanceof ApiError && error.code === 'DEADLINE_EXCEEDED' ? unanswered(timeoutMs) : error);
     }
+  }
+
+  onNotice(listener: () => void): void {
+    this.#onNotice = listener;
   }
 
   /** An open stream would keep the process alive. */
@@ -147,7 +152,7 @@ export class ConnectedWorld implements GroupWorld {
 
   /**
    * Opens the stream before handlers start. They may block the process at once, and only the
-   * stream tells the coordinator that it is still alive.
+   * stream tells the coordinator that it is still alive. Notices need the stream, too.
    *
    * @returns `undefined` if the coordinator cannot be reached directly
    */
@@ -173,7 +178,7 @@ export class ConnectedWorld implements GroupWorld {
       return undefined;
     }
     if (this.#syncStream === undefined || this.#syncStream.isOver) {
-      this.#syncStream = new SyncStream(groups.syncStream());
+      this.#syncStream = new SyncStream(groups.syncStream(), () => this.#onNotice?.());
     }
     // With very many members, several calls are made at the same time.
     return this.#syncStream.isBusy ? undefined : this.#syncStream;

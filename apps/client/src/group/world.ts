@@ -20,6 +20,9 @@ export interface GroupWorld {
   /** There are no members at present: ends what `sync` keeps open. */
   rest?(): void;
 
+  /** Sets the listener that is called when the coordinator asks for the next `sync`. */
+  onNotice?(listener: () => void): void;
+
   appendDeadLetters(request: groupsV1.AppendDeadLettersRequest): Promise<groupsV1.AppendDeadLettersResponse>;
 
   /** Only for a log with `hasLettersAhead` or `isRepeating`, and after a seek back. */

@@ -1,5 +1,5 @@
 import { ApiError, groupsV1 } from '@commitlog/api/client';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { SyncStream } from '../../src/group/membership/sync-stream.js';
 
 const log = { log: 'orders', logId: 'id1', epoch: 1, cursor: 0n, skipped: 0n, resetEpoch: 1 };
@@ -8,24 +8,30 @@ const state = { error: undefined, logs: [log], leaseMs: 3000, syncEveryMs: 1000 
 /** A stream that answers each request with the next response. */
 function answering(...responses: readonly groupsV1.SyncStreamResponse[]) {
   const requests: groupsV1.SyncStreamRequest[] = [];
+  const onNotice = vi.fn<() => void>();
   let wake = (): void => {};
-  const stream = new SyncStream({
-    write: async (request) => {
-      requests.push(request);
-      wake();
+  const stream = new SyncStream(
+    {
+      write: async (request) => {
+        requests.push(request);
+        wake();
+      },
+      end() {},
+      cancel: () => wake(),
+      unsentBytes: 0,
+      async *[Symbol.asyncIterator]() {
+        let answers = 0;
+        for (const response of responses) {
+          if (!response.isNotice) answers += 1;
+          while (requests.length < answers) await new Promise<void>((resolve) => (wake = resolve));
+          yield response;
+        }
+        throw new ApiError('STOPPING', 'this node is stopping');
+      },
     },
-    end() {},
-    cancel: () => wake(),
-    unsentBytes: 0,
-    async *[Symbol.asyncIterator]() {
-      for (const [at, response] of responses.entries()) {
-        while (requests.length <= at) await new Promise<void>((resolve) => (wake = resolve));
-        yield response;
-      }
-      throw new ApiError('STOPPING', 'this node is stopping');
-    },
-  });
-  return { stream, requests };
+    onNotice,
+  );
+  return { stream, requests, onNotice };
 }
 
 function requestAt(cursor: bigint | undefined): groupsV1.SyncRequest {
@@ -38,9 +44,20 @@ test('sends the members once, and then only cursors that have moved', async () =
   expect(await stream.sync(requestAt(undefined))).toEqual({ members: [{ ...state, syncEveryMs: 900 }] });
   expect(await stream.sync(requestAt(7n))).toEqual({ members: [state] });
   expect(requests).toEqual([
-    { members: requestAt(undefined).members, cursors: [] },
-    { members: [], cursors: [{ held: 0, cursor: 7n }] },
+    { members: requestAt(undefined).members, cursors: [], takesNotices: true },
+    { members: [], cursors: [{ held: 0, cursor: 7n }], takesNotices: true },
   ]);
+});
+
+test('passes a notice on between two calls, and does not take it for an answer', async () => {
+  const notice = { members: [], syncEveryMs: 0, isNotice: true };
+  const { stream, onNotice } = answering({ members: [state], syncEveryMs: 900 }, notice, {
+    members: [],
+    syncEveryMs: 1000,
+  });
+  await stream.sync(requestAt(undefined));
+  await vi.waitFor(() => expect(onNotice).toHaveBeenCalledOnce());
+  expect(await stream.sync(requestAt(7n))).toEqual({ members: [state] });
 });
 
 test('notices the end of the stream between two calls', async () => {

@@ -40,16 +40,19 @@ export class Selections {
     return selected;
   }
 
-  /** A log was created, changed or deleted. */
-  changed(id: string): void {
+  /** A log was created, changed or deleted. @returns whether a selection has changed */
+  changed(id: string): boolean {
     const log = this.#with.index.get(id);
+    let hasChanged = false;
     for (const selected of this.#selected.values()) {
       const isMatch = log !== undefined && selected.matches(log);
       if (isMatch === selected.logs.has(id)) continue;
       if (isMatch) selected.logs.add(id);
       else selected.logs.delete(id);
       selected.version += 1;
+      hasChanged = true;
     }
+    return hasChanged;
   }
 
   /** The access policy has changed. */

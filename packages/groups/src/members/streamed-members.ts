@@ -1,20 +1,34 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { groupsV1 } from '@commitlog/api';
-import type { Clock } from '@commitlog/runtime';
+import type { Clock, Timer } from '@commitlog/runtime';
 import { invalid } from '../requests.js';
 import type { MemberConnection } from '../state/lease.js';
 
-/** The members of a stream. After the first message, each side sends only what has changed. */
+/** Minimum time between two notices, in ms. Each causes a request, and changes can be frequent. */
+const noticeGapMs = 10;
+/** Further time for each member and log, in ms, because a request costs work for each. */
+const noticeGapPerItemMs = 0.2;
+
+/**
+ * The members of a stream. After the first message, each side sends only what has changed. Between
+ * two requests, a notice tells the process that the next answer would differ.
+ */
 export class StreamedMembers {
-  readonly #clock: Pick<Clock, 'monotonicMs'>;
-  #connection: { closedMs: number | undefined } = { closedMs: undefined };
+  readonly #clock: Pick<Clock, 'monotonicMs' | 'after'>;
+  readonly #send: (notice: groupsV1.SyncStreamResponse) => void;
+  #connection = this.#connectionOf(undefined);
+  /** False from a notice until the next request, so that unread notices cannot pile up. */
+  #mayNotify = false;
+  #noticeTimer: Timer | undefined;
+  #noticedMs = Number.NEGATIVE_INFINITY;
   #members: groupsV1.GroupMember[] = [];
   /** The logs of all members, in order. */
   #held: readonly groupsV1.HeldLog[] = [];
   #states: readonly groupsV1.MemberState[] = [];
 
-  constructor(clock: Pick<Clock, 'monotonicMs'>) {
+  constructor(clock: Pick<Clock, 'monotonicMs' | 'after'>, send: (notice: groupsV1.SyncStreamResponse) => void) {
     this.#clock = clock;
+    this.#send = send;
   }
 
   /** The stream, as the connection of the members in its last request. */
@@ -24,6 +38,8 @@ export class StreamedMembers {
 
   close(): void {
     this.#connection.closedMs ??= this.#clock.monotonicMs();
+    this.#mayNotify = false;
+    this.#noticeTimer?.cancel();
   }
 
   /**
@@ -31,14 +47,14 @@ export class StreamedMembers {
    *
    * @throws ApiError `INVALID_REQUEST`
    */
-  requestOf({ members, cursors }: groupsV1.SyncStreamRequest): groupsV1.SyncRequest {
+  requestOf({ members, cursors, takesNotices }: groupsV1.SyncStreamRequest): groupsV1.SyncRequest {
     if (members.length > 0) {
       // The answers to other members may differ only in their cursors.
       if (members.some(({ memberId }, at) => memberId !== this.#members[at]?.memberId)) this.#states = [];
       // The stream does not keep members alive that it no longer names.
       const { closedMs } = this.#connection;
       this.close();
-      this.#connection = { closedMs };
+      this.#connection = this.#connectionOf(closedMs);
       this.#members = members;
       this.#held = members.flatMap(({ held }) => held);
     } else if (this.#members.length === 0) {
@@ -51,6 +67,9 @@ export class StreamedMembers {
       }
       log.cursor = cursor;
     }
+    // The answer to this request has all changes so far.
+    this.#noticeTimer?.cancel();
+    this.#mayNotify = takesNotices === true && this.#connection.closedMs === undefined;
     return { members: this.#members };
   }
 
@@ -62,6 +81,23 @@ export class StreamedMembers {
       members: isKnown ? [] : members,
       syncEveryMs: Math.min(...members.map(({ syncEveryMs }) => syncEveryMs)),
     };
+  }
+
+  #connectionOf(closedMs: number | undefined): { closedMs: number | undefined; notify(): void } {
+    return { closedMs, notify: () => this.#notify() };
+  }
+
+  #notify(): void {
+    if (!this.#mayNotify) return;
+    this.#mayNotify = false;
+    const send = (): void => {
+      this.#noticedMs = this.#clock.monotonicMs();
+      this.#send({ members: [], syncEveryMs: 0, isNotice: true });
+    };
+    const gapMs = noticeGapMs + noticeGapPerItemMs * (this.#members.length + this.#held.length);
+    const leftMs = this.#noticedMs + gapMs - this.#clock.monotonicMs();
+    if (leftMs > 0) this.#noticeTimer = this.#clock.after(Math.ceil(leftMs), send);
+    else send();
   }
 }
 

@@ -153,6 +153,11 @@ export class Rounds {
     return this.#groups.get(name);
   }
 
+  /** All groups in memory. */
+  get groups(): Iterable<Group> {
+    return this.#groups.values();
+  }
+
   /** Another node leads the store. If this one coordinates again, members get full sessions. */
   resign(): void {
     if (this.#isRunning) this.#isResigning = true;

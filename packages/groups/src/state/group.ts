@@ -68,6 +68,10 @@ export class Group {
   readonly #ancestors: AncestorWaits;
   readonly #grants: Grants;
   readonly #reports: MemberReports;
+  /** The ids of the members whose next answer would differ from their last one. */
+  readonly #outdated: Set<string> = new Set();
+  /** The ids of the members that the running round answers. */
+  readonly #heard: Set<string> = new Set();
   #unreadAncestors: ReadonlyMap<string, string> = new Map();
   /** When the plan was made, or a member last got a log. */
   #advancedMs = 0;
@@ -128,6 +132,7 @@ export class Group {
     this.#preventExpiry();
     const member = this.#member(report.id, nowMs);
     this.#reports.apply(report, member, nowMs);
+    this.#heard.add(member.id);
     if (report.isLeaving && member.logs.size === 0 && member.keptLogs.size === 0) this.#members.delete(member.id);
   }
 
@@ -154,6 +159,25 @@ export class Group {
   /** The changes since the last call. They must be stored completely before the next one. */
   takeChanges(): GroupChanges {
     return this.#cursors.takeChanges();
+  }
+
+  /** Once a round is stored, notifies the members that it concerns but did not hear. */
+  notifyOutdated(): void {
+    for (const id of this.#outdated) if (!this.#heard.has(id)) this.#notify(id);
+    this.#outdated.clear();
+    this.#heard.clear();
+  }
+
+  /** Notifies the members that wait for {@link startAt}. Their next request gets them the logs. */
+  notifyNextOwners(): void {
+    for (const { to } of this.#plan.vacancies) this.#notify(to);
+  }
+
+  /** Notifies the members whose patterns match other logs than at their last request. */
+  notifyOfLogs(): void {
+    for (const { id, report, version } of this.#members.values()) {
+      if (report !== undefined && report.selection.version !== version) this.#notify(id);
+    }
   }
 
   // The members, and what they have.
@@ -228,7 +252,7 @@ export class Group {
   roomForJobsOf(id: string): number {
     const { takesNotes, progressFormat } = this.reportOf(id) ?? {};
     if (!takesNotes || progressFormat !== this.#plan.commonFormat) return 0;
-    return Math.floor(this.roomForJobs / 2 / Math.max(1, this.#plan.releasingCount));
+    return Math.floor(this.roomForJobs / 2 / Math.max(1, this.#plan.releasing.size));
   }
 
   /** Number of further kept jobs and notes that fit. */
@@ -278,6 +302,7 @@ export class Group {
     const stored = this.cursors.get(log) ?? firstCursor(this.record);
     this.#cursors.reset(log, repeatingCursor(stored, cursor), revision);
     this.#grants.trustCursor(log);
+    this.#outdateOwners(stored);
     this.#preventExpiry();
   }
 
@@ -374,6 +399,7 @@ export class Group {
     if (stored === undefined || before === end) return;
     const ends = end === undefined ? others : { ...others, [letters]: Math.max(end, before ?? 0) };
     this.#cursors.change(log, { ...stored, replayEnds: Object.keys(ends).length > 0 ? ends : undefined });
+    if (end !== undefined) this.#outdateOwners(stored);
   }
 
   /** Notes a dead letter that the owner of a log is about to write. */
@@ -394,6 +420,7 @@ export class Group {
   /** Stores an operator's decision for the owner of a job. */
   decide(log: string, job: Job, outcome: JobOutcome): void {
     this.#cursors.update(log, (stored) => withNote(stored, job, outcome));
+    this.#outdateOwners(this.cursors.get(log)!);
   }
 
   /** Deletes the cursor in a log. */
@@ -421,6 +448,14 @@ export class Group {
   }
 
   readonly #mustWait = (log: string): boolean => this.isPaused(log) || this.#ancestors.mustWait(log);
+
+  #outdateOwners(stored: StoredCursor): void {
+    for (const { owner } of sharesOf(stored)) this.#outdated.add(owner);
+  }
+
+  #notify(id: string): void {
+    this.#members.get(id)?.contact.connection?.notify?.();
+  }
 
   /** A group that is used by more than Kafka clients never expires. */
   #preventExpiry(): void {
@@ -464,12 +499,15 @@ export class Group {
     for (const vacancy of vacancies) {
       if (before - vacancies.size === grantsMax) break;
       this.#grants.fill(vacancy, this.record);
+      if (!vacancies.has(vacancy)) this.#outdated.add(vacancy.to);
     }
     if (vacancies.size < before) this.#advancedMs = nowMs;
   }
 
   #makePlan(nowMs: number): void {
+    const { releasing } = this.#plan;
     this.#plan.update();
+    for (const id of this.#plan.releasing) if (!releasing.has(id)) this.#outdated.add(id);
     this.#advancedMs = nowMs;
   }
 }

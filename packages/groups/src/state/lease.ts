@@ -12,6 +12,8 @@ const reconnectMs = 2000;
 export interface MemberConnection {
   /** When it has closed, by the coordinator's monotonic clock; `undefined` while it is open. */
   readonly closedMs: number | undefined;
+  /** Asks the process for its next request. It may not listen, so no promise depends on this. */
+  notify?(): void;
 }
 
 /** The last sign of life of a member. */

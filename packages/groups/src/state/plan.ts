@@ -32,8 +32,8 @@ export class Plan {
   isUnordered = false;
   /** The progress format of all members, if each of them takes notes. */
   commonFormat: string | undefined;
-  /** Number of members that must release a log. */
-  releasingCount = 0;
+  /** The ids of the members that must release a log. */
+  releasing: ReadonlySet<string> = new Set();
   readonly #with: PlanComponents;
   /** One member for each log. It has the whole log, unless that has a team. */
   #firstMembers: ReadonlyMap<string, string> = new Map();
@@ -108,7 +108,7 @@ export class Plan {
     this.#awaited = new Map();
     for (const { log, to } of lacking) this.#awaited.set(to, (this.#awaited.get(to) ?? new Set()).add(log));
     const isReleasing = ({ id, logs }: Member): boolean => [...logs].some((log) => !this.continues(log, id));
-    this.releasingCount = [...members.values()].filter(isReleasing).length;
+    this.releasing = new Set([...members.values()].filter(isReleasing).map(({ id }) => id));
     this.isStale = false;
   }
 

@@ -5,12 +5,13 @@ import { TestGroups } from '../groups.js';
 
 const principal: Principal = { kind: 'client', subject: 'worker' };
 const member = (groups: TestGroups, held: groupsV1.HeldLog[] = []) => ({ ...groups.member().request, held });
+const newStream = () => new StreamedMembers({ monotonicMs: () => 0, after: () => ({ cancel() {} }) }, () => {});
 const unchanged = { members: [], cursors: [] };
 
 describe('the members of a stream', () => {
   it('are repeated by the server, and learn only of changes', async () => {
     const groups = await TestGroups.open(['orders/0', 'orders/1']);
-    const stream = new StreamedMembers({ monotonicMs: () => 0 });
+    const stream = newStream();
     const ask = async (request: groupsV1.SyncStreamRequest) =>
       stream.responseOf(await groups.system.result(groups.coordinator.sync(stream.requestOf(request), principal)));
     const first = member(groups);
@@ -31,7 +32,7 @@ describe('the members of a stream', () => {
   });
 
   it('get their own cursors, although others had the same log in the same epoch', () => {
-    const stream = new StreamedMembers({ monotonicMs: () => 0 });
+    const stream = newStream();
     const answer = (memberId: string, cursor: bigint) => {
       stream.requestOf(groupsV1.SyncStreamRequest.fromPartial({ members: [{ memberId }] }));
       const logs = [{ log: 'orders', logId: '1', epoch: 7, cursor, skipped: 0n, resetEpoch: 7 }];
@@ -43,7 +44,7 @@ describe('the members of a stream', () => {
 
   it('are needed in the first request, and a cursor belongs to one of their logs', async () => {
     const groups = await TestGroups.open([]);
-    const stream = new StreamedMembers({ monotonicMs: () => 0 });
+    const stream = newStream();
     expect(() => stream.requestOf(unchanged)).toThrow('expected members in the first request');
     stream.requestOf({ members: [member(groups)], cursors: [] });
     const wrong = { members: [], cursors: [{ held: 0, cursor: 1n }] };

@@ -17,7 +17,7 @@ function syncOver(groups: TestGroups, member: TestMember, connection: MemberConn
 /** A log whose owner has an open connection. */
 async function connectedOwner() {
   const groups = await TestGroups.open(['orders/1']);
-  const stream = groups.coordinator.openStream();
+  const stream = groups.coordinator.openStream(() => {});
   const owner = groups.member();
   await syncOver(groups, owner, stream.connection);
   expect(owner.logs).toEqual(['orders/1']);

@@ -12,6 +12,7 @@ type Answer = IteratorResult<groupsV1.SyncStreamResponse, void>;
 export class SyncStream {
   readonly #stream: Stream;
   readonly #responses: AsyncIterator<groupsV1.SyncStreamResponse, void>;
+  readonly #onNotice: () => void;
   #next: Promise<Answer>;
   #isOver = false;
   #isBusy = false;
@@ -19,8 +20,10 @@ export class SyncStream {
   #sent: Buffer = Buffer.alloc(0);
   #states: groupsV1.MemberState[] = [];
 
-  constructor(stream: Stream) {
+  /** @param onNotice called when the coordinator asks for the next call */
+  constructor(stream: Stream, onNotice: () => void) {
     this.#stream = stream;
+    this.#onNotice = onNotice;
     this.#responses = stream[Symbol.asyncIterator]();
     this.#next = this.#receive();
   }
@@ -41,8 +44,9 @@ export class SyncStream {
     const request = groupsV1.SyncRequest.encode({ members: members.map(withoutCursors) }).finish();
     const isKnown = this.#sent.equals(request);
     if (!isKnown) this.#sent = unpooledCopy(request);
+    const changes = isKnown ? { members: [], cursors: movedIn(members) } : { members, cursors: [] };
     // If this fails, there is no response either.
-    void this.#stream.write(isKnown ? { members: [], cursors: movedIn(members) } : { members, cursors: [] });
+    void this.#stream.write({ ...changes, takesNotices: true });
     const { done, value } = await this.#next;
     if (done === true) throw new ApiError('UNAVAILABLE', 'the server ended the stream');
     this.#next = this.#receive();
@@ -57,14 +61,22 @@ export class SyncStream {
     this.#stream.cancel();
   }
 
-  /** Listens also between calls, to notice the end of the stream. */
+  /** Listens also between calls, for notices and for the end of the stream. */
   #receive(): Promise<Answer> {
-    const next = this.#responses.next();
+    const next = this.#nextAnswer();
     const ended = (): void => {
       this.#isOver = true;
     };
     next.then(({ done }) => (done === true ? ended() : undefined), ended);
     return next;
+  }
+
+  async #nextAnswer(): Promise<Answer> {
+    for (;;) {
+      const next = await this.#responses.next();
+      if (next.done === true || next.value.isNotice !== true) return next;
+      this.#onNotice();
+    }
   }
 }
 

@@ -34,7 +34,7 @@ export interface SyncedMember {
   unanswered(error: CommitlogError): void;
 }
 
-type SyncWorld = Pick<GroupWorld, 'clock' | 'random' | 'sync' | 'rest'>;
+type SyncWorld = Pick<GroupWorld, 'clock' | 'random' | 'sync' | 'rest' | 'onNotice'>;
 
 /** Sends the state of all members of a client together, again and again. */
 export class GroupSyncs {
@@ -51,6 +51,7 @@ export class GroupSyncs {
   constructor(world: SyncWorld) {
     this.#world = world;
     this.#backoff = new Backoff(world.random);
+    world.onNotice?.(() => this.soon());
   }
 
   add(member: SyncedMember): void {

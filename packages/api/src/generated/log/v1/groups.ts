@@ -564,6 +564,8 @@ export interface SyncStreamRequest {
   members: GroupMember[];
   /** Without `members`: the cursors that have moved since the last request. */
   cursors: MovedCursor[];
+  /** The client understands `SyncStreamResponse.is_notice`. */
+  takesNotices?: boolean | undefined;
 }
 
 export interface MovedCursor {
@@ -581,6 +583,11 @@ export interface SyncStreamResponse {
   members: MemberState[];
   /** As in MemberState, for all members. */
   syncEveryMs: number;
+  /**
+   * This message answers no request, and has no other field. Something has changed for a member, so
+   * send the next request without waiting for `sync_every_ms`.
+   */
+  isNotice?: boolean | undefined;
 }
 
 export interface AppendDeadLettersRequest {
@@ -4838,7 +4845,7 @@ export const AssignedReplay: MessageFns<AssignedReplay> = {
 };
 
 function createBaseSyncStreamRequest(): SyncStreamRequest {
-  return { members: [], cursors: [] };
+  return { members: [], cursors: [], takesNotices: undefined };
 }
 
 export const SyncStreamRequest: MessageFns<SyncStreamRequest> = {
@@ -4848,6 +4855,9 @@ export const SyncStreamRequest: MessageFns<SyncStreamRequest> = {
     }
     for (const v of message.cursors) {
       MovedCursor.encode(v!, writer.uint32(90).fork()).join();
+    }
+    if (message.takesNotices !== undefined) {
+      writer.uint32(160).bool(message.takesNotices);
     }
     return writer;
   },
@@ -4881,6 +4891,14 @@ export const SyncStreamRequest: MessageFns<SyncStreamRequest> = {
             message.cursors.push(MovedCursor.decode(reader, reader.uint32()));
             continue;
           }
+          case 20: {
+            if (tag !== 160) {
+              break;
+            }
+
+            message.takesNotices = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4900,6 +4918,7 @@ export const SyncStreamRequest: MessageFns<SyncStreamRequest> = {
     const message = createBaseSyncStreamRequest();
     message.members = object.members?.map((e) => GroupMember.fromPartial(e)) || [];
     message.cursors = object.cursors?.map((e) => MovedCursor.fromPartial(e)) || [];
+    message.takesNotices = object.takesNotices ?? undefined;
     return message;
   },
 };
@@ -4975,7 +4994,7 @@ export const MovedCursor: MessageFns<MovedCursor> = {
 };
 
 function createBaseSyncStreamResponse(): SyncStreamResponse {
-  return { members: [], syncEveryMs: 0 };
+  return { members: [], syncEveryMs: 0, isNotice: undefined };
 }
 
 export const SyncStreamResponse: MessageFns<SyncStreamResponse> = {
@@ -4985,6 +5004,9 @@ export const SyncStreamResponse: MessageFns<SyncStreamResponse> = {
     }
     if (message.syncEveryMs !== 0) {
       writer.uint32(88).uint32(message.syncEveryMs);
+    }
+    if (message.isNotice !== undefined) {
+      writer.uint32(160).bool(message.isNotice);
     }
     return writer;
   },
@@ -5018,6 +5040,14 @@ export const SyncStreamResponse: MessageFns<SyncStreamResponse> = {
             message.syncEveryMs = reader.uint32();
             continue;
           }
+          case 20: {
+            if (tag !== 160) {
+              break;
+            }
+
+            message.isNotice = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5037,6 +5067,7 @@ export const SyncStreamResponse: MessageFns<SyncStreamResponse> = {
     const message = createBaseSyncStreamResponse();
     message.members = object.members?.map((e) => MemberState.fromPartial(e)) || [];
     message.syncEveryMs = object.syncEveryMs ?? 0;
+    message.isNotice = object.isNotice ?? undefined;
     return message;
   },
 };
@@ -9751,7 +9782,8 @@ export const GroupsDefinition = {
     },
     /**
      * The same as Sync, repeatedly and for less processor time. Each request has one response, in
-     * order. Only the coordinator answers: others return NOT_LEADER, and a client calls Sync then.
+     * order, and notices may come in between. Only the coordinator answers: others return NOT_LEADER,
+     * and a client calls Sync then.
      *
      * While the stream is open, the members of its last request keep their logs for 15 s without a
      * request (the setting `group-member-timeout`). After Sync, they keep them for their lease.
