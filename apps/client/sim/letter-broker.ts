@@ -28,7 +28,7 @@ export class LetterBroker {
   readonly #process: SimulatedProcess;
   readonly #with: LetterBrokerComponents;
   /** The id of each is its position, from 1. */
-  readonly #producers: { readonly name: string; readonly opened: OpenedProducer }[] = [];
+  readonly #producers: { readonly name: string; readonly opened: OpenedProducer; last?: Promise<object> }[] = [];
 
   constructor(process: SimulatedProcess, components: LetterBrokerComponents) {
     this.#process = process;
@@ -67,7 +67,16 @@ export class LetterBroker {
     }));
   }
 
-  async append(call: Call, batch: Buffer): Promise<object> {
+  /** A log stores the batches of a producer in their order, and none after a missing one. */
+  append(call: Call, batch: Buffer): Promise<object> {
+    const producer = this.#producers[producerIdOf(batch) - 1];
+    if (producer === undefined) return this.#append(call, batch);
+    const before = producer.last;
+    producer.last = before === undefined ? this.#append(call, batch) : before.then(() => this.#append(call, batch));
+    return producer.last;
+  }
+
+  async #append(call: Call, batch: Buffer): Promise<object> {
     const { world, sometimes } = this.#with;
     const append = (): Promise<object> => this.#ask(call, (log) => ({ baseOffset: this.#store(log, batch) }));
     if (world.isHealed || !world.random.chance(2 * world.plan.lossRate)) return await append();

@@ -27,7 +27,7 @@ import { Selections } from './logs/selections.js';
 import { isNewer } from './logs/subscriptions.js';
 import { assignedLogs, formerLogs, type Heard, sourceOf } from './members/assigned-logs.js';
 import { DueTimes } from './members/due-times.js';
-import { notOwner, ownedCursor } from './members/ownership.js';
+import { notOwner, type Owner, ownedCursor } from './members/ownership.js';
 import { ProgressRoom } from './members/progress-room.js';
 import { lettersIdOf, ReplayMembers } from './members/replay-members.js';
 import { StreamedMembers } from './members/streamed-members.js';
@@ -266,15 +266,12 @@ export class GroupCoordinator {
    * @returns the name of the log; for a replay, that of its source
    * @throws ApiError `PERMISSION_DENIED`, `PRODUCER_FENCED`; KvError
    */
-  async requireOwner(request: Omit<groupsV1.AppendDeadLettersRequest, 'batch'>, principal: Principal): Promise<string> {
+  async requireOwner(request: Owner, principal: Principal): Promise<string> {
     return (await this.requireOwnedLog(request, principal)).name;
   }
 
   /** As {@link requireOwner}, but returns the log with its id. */
-  async requireOwnedLog(
-    request: Omit<groupsV1.AppendDeadLettersRequest, 'batch'>,
-    principal: Principal,
-  ): Promise<IndexedLog> {
+  async requireOwnedLog(request: Owner, principal: Principal): Promise<IndexedLog> {
     this.#access.requireOnGroup(principal, ['join'], requireGroupName(request.group));
     await this.#index.loaded();
     await ownedCursor(request, this.#rounds);

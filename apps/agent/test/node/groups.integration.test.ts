@@ -122,6 +122,7 @@ describe('consumer groups on three agents', () => {
       memberId: member.id,
       logId: id,
       batch: encodeBatch([{ value: Buffer.from('!') }]),
+      furtherOffsets: [],
     };
     const answer = await vi.waitFor(async () => {
       // Otherwise its lease ends while the new log gets a leader.

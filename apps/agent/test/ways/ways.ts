@@ -122,7 +122,7 @@ export const appends = {
   async 'dead letters'(target, value) {
     const owner = await ownerOf(target);
     try {
-      await groupsOf(target).appendDeadLetters({ ...owner, batch: batchOf(value) });
+      await groupsOf(target).appendDeadLetters({ ...owner, batch: batchOf(value), furtherOffsets: [] });
     } catch (error) {
       // On a busy machine, the member may get the log late, or lose its lease.
       const isFenced = error instanceof ApiError && error.code === 'PRODUCER_FENCED';

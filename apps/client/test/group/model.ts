@@ -147,10 +147,11 @@ export class ModelWorld implements GroupWorld {
   async appendDeadLetters({
     logId,
     batch,
+    furtherOffsets,
   }: groupsV1.AppendDeadLettersRequest): Promise<groupsV1.AppendDeadLettersResponse> {
     if (batch.length > this.letterBytesMax) throw new CommitlogError('TOO_LARGE', 'the batch is too large');
     this.add(`${logId}.dead`, [...records(Buffer.from(batch))]);
-    return { log: `${logId}.dead`, baseOffset: 0n };
+    return { log: `${logId}.dead`, baseOffset: 0n, furtherOffsets: furtherOffsets.map(() => 0n) };
   }
 
   async append(log: string, record: RecordInput): Promise<void> {

@@ -32,7 +32,7 @@ import {
 import { isWithin, type LetterRange, supersededIn } from '../state/superseded-letters.js';
 import { type CountedLog, LetterCounts } from './letter-counts.js';
 import { readLetters } from './letter-pages.js';
-import { LetterWriter } from './letter-writer.js';
+import { LetterWriter, type NewLetter } from './letter-writer.js';
 import { findRepeated } from './repeated-letters.js';
 import { Replay, type ReplayComponents } from './replay.js';
 
@@ -66,6 +66,8 @@ const countingMax = 16;
 const reportedMax = 1000;
 /** Number of writers that stay in memory. The others open their producers again. */
 const writersMax = 1000;
+/** Maximum number of letters with offsets in one call. */
+const callLettersMax = 1000;
 
 /** Writes, counts and replays dead letters. Errors are those of the service `log.v1.Groups`. */
 export class DeadLetters {
@@ -85,16 +87,17 @@ export class DeadLetters {
   ): Promise<groupsV1.AppendDeadLettersResponse> {
     const batch = bufferOf(request.batch);
     if (request.offset !== undefined) {
-      const offset = requireOffset(request.offset);
+      const offsets = requireOffsets([request.offset, ...request.furtherOffsets]);
       const writer = await this.#writerOf(request, caller);
-      const letter = onlyOneOf(requireOwnLetters(request.group, batch));
-      const found = await this.#inSession(caller, (session) => writer.append(request, offset, letter, session));
-      return { log: writer.log.name, baseOffset: BigInt(found ?? 0) };
+      const letters = withOffsets(requireOwnLetters(request.group, batch), offsets);
+      const found = await this.#inSession(caller, (session) => writer.append(request, letters, session));
+      const [baseOffset, ...furtherOffsets] = found.map((offset) => BigInt(offset ?? 0));
+      return { log: writer.log.name, baseOffset: baseOffset!, furtherOffsets };
     }
     const { id: logId, name: log } = await this.#openLog(request, caller);
     requireOwnLetters(request.group, batch);
     const { baseOffset } = await this.#inSession(caller, (session) => session.append({ log, logId }, batch));
-    return { log, baseOffset: BigInt(baseOffset) };
+    return { log, baseOffset: BigInt(baseOffset), furtherOffsets: [] };
   }
 
   /** Names the letters of records that an owner must skip, and of those that it repeats. */
@@ -232,7 +235,7 @@ export class DeadLetters {
     if (writer !== undefined && isSameLog(writer.log, index.get(writer.log.id))) return writer;
     const log = await this.#openLog(owner, caller);
     writer = this.#writers.get(key);
-    if (writer === undefined || !isSameLog(writer.log, log)) writer = new LetterWriter(log, rounds);
+    if (writer === undefined || !isSameLog(writer.log, log)) writer = new LetterWriter(log, rounds, this.#with.clock);
     this.#writers.set(key, writer);
     if (this.#writers.size > writersMax) this.#writers.delete(this.#writers.keys().next().value!);
     return writer;
@@ -304,9 +307,23 @@ function requireOwnLetters(group: string, batch: Buffer): readonly RecordView[] 
 }
 
 /** @throws ApiError `INVALID_REQUEST` */
-function onlyOneOf([first, second]: readonly RecordView[]): RecordView {
-  if (first !== undefined && second === undefined) return first;
-  throw invalid('batch', 'expected one record together with an offset, got several: use one call for each');
+function requireOffsets(offsets: readonly bigint[]): readonly number[] {
+  if (offsets.length > callLettersMax) {
+    throw invalid(
+      'further_offsets',
+      `expected at most ${callLettersMax} letters, got ${offsets.length}: use several calls`,
+    );
+  }
+  if (new Set(offsets).size < offsets.length) {
+    throw invalid('further_offsets', 'expected different offsets, got one twice: send one letter for each record');
+  }
+  return offsets.map((offset) => requireOffset(offset));
+}
+
+/** @throws ApiError `INVALID_REQUEST` */
+function withOffsets(letters: readonly RecordView[], offsets: readonly number[]): readonly NewLetter[] {
+  if (letters.length === offsets.length) return letters.map((record, at) => ({ offset: offsets[at]!, record }));
+  throw invalid('batch', `expected one record for each of ${offsets.length} offsets, got ${letters.length}`);
 }
 
 /** Reads the cursors of a group and of `<group>.replay` from this node's copy of the store. */

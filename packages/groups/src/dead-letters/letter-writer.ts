@@ -8,11 +8,12 @@ import {
   type RecordInput,
   type RecordView,
 } from '@commitlog/record';
-import { TaskLimit } from '@commitlog/runtime';
+import { type Clock, sleep, TaskLimit } from '@commitlog/runtime';
 import { type Owner, ownedCursor } from '../members/ownership.js';
 import { lettersIdOf } from '../members/replay-members.js';
 import type { Rounds } from '../rounds/rounds.js';
 import { lettersAhead } from '../state/group-records.js';
+import { sharesOf } from '../state/shares.js';
 import { isWithin, supersededIn } from '../state/superseded-letters.js';
 import type { CountedLog } from './letter-counts.js';
 import { offsetIn, readLetters } from './letter-pages.js';
@@ -27,6 +28,12 @@ interface Letter {
   readonly letterOffset: number;
 }
 
+export interface NewLetter {
+  /** As in {@link Letter}. */
+  readonly offset: number;
+  readonly record: RecordInput;
+}
+
 interface Producer {
   readonly producerId: number;
   readonly producerEpoch: number;
@@ -35,6 +42,13 @@ interface Producer {
 
 /** Number of letters that are remembered. Handlers are at most 10,000 records ahead of a cursor. */
 export const lettersMax = 20_000;
+/**
+ * With half as many, answers are delayed by this time for each letter, in ms. A cursor stands still
+ * until a dead owner is replaced, and its letters must not be forgotten before.
+ */
+const slowLetterMs = 3;
+/** The longest such delay, so that a call ends before its deadline. */
+const slowCallMsMax = 3000;
 
 /**
  * Writes the dead letters of a group in one log, each exactly once.
@@ -48,6 +62,7 @@ export const lettersMax = 20_000;
 export class LetterWriter {
   readonly log: CountedLog;
   readonly #rounds: Pick<Rounds, 'run'>;
+  readonly #clock: Clock;
   readonly #turns: TaskLimit = new TaskLimit(1);
   /** The letters of records after the cursor, by their offsets, oldest first. */
   readonly #letters: Map<number, Letter> = new Map();
@@ -59,9 +74,10 @@ export class LetterWriter {
   /** `undefined` while the outcome of an append is unknown. */
   #producer: Producer | undefined;
 
-  constructor(log: CountedLog, rounds: Pick<Rounds, 'run'>) {
+  constructor(log: CountedLog, rounds: Pick<Rounds, 'run'>, clock: Clock) {
     this.log = log;
     this.#rounds = rounds;
+    this.#clock = clock;
   }
 
   /** The letters of records after the cursor. Former owners cannot add any from now on. */
@@ -72,36 +88,59 @@ export class LetterWriter {
     });
   }
 
-  /** @returns the offset of the letter; `undefined` if the cursor has passed its record */
-  async append(owner: Owner, offset: number, letter: RecordInput, session: LetterSession): Promise<number | undefined> {
+  /**
+   * @param letters each for another record
+   * @returns the offset of each letter; `undefined` if the cursor has passed its record
+   */
+  async append(
+    owner: Owner,
+    letters: readonly NewLetter[],
+    session: LetterSession,
+  ): Promise<readonly (number | undefined)[]> {
     const firstOffset = await this.#turns.run(async () => {
       await this.#open(owner, session);
       const [oldest] = this.#letters.values();
       return oldest?.letterOffset ?? this.#readOffset;
     });
-    const mark = { log: this.log.id, firstOffset, untilOffset: offset + 1 };
-    // Outside a turn, so that the letters of concurrent handlers share a round.
-    this.#moveTo((await ownedCursor(owner, this.#rounds, mark)).cursor);
-    return await this.#turns.run(() => this.#appendMarked(owner, offset, letter, session));
+    const mark = { log: this.log.id, firstOffset, untilOffset: Math.max(...letters.map(({ offset }) => offset)) + 1 };
+    // Outside a turn, so that the letters of concurrent calls share a round.
+    const stored = await ownedCursor(owner, this.#rounds, mark);
+    this.#moveTo(stored.cursor);
+    const offsets = await this.#turns.run(() => this.#appendMarked(owner, letters, session));
+    if (this.#letters.size > lettersMax / 2) {
+      // The owner of each share has a call in flight.
+      await sleep(Math.min(slowLetterMs * letters.length * sharesOf(stored).length, slowCallMsMax), this.#clock);
+    }
+    return offsets;
   }
 
+  /** The appends are in flight together. Each is a batch, because replays skip whole batches. */
   async #appendMarked(
     owner: Owner,
-    offset: number,
-    letter: RecordInput,
+    letters: readonly NewLetter[],
     session: LetterSession,
-  ): Promise<number | undefined> {
-    const producer = await this.#open(owner, session);
-    if (offset < this.#cursor) return undefined;
-    const [known, checksum] = [this.#letters.get(offset), letterChecksumOf(letter)];
-    if (known?.checksum === checksum) return known.letterOffset;
-    const batch = encodeBatch([letter], { ...producer, batchBytesMax: batchBytesMaxLargest });
+  ): Promise<readonly (number | undefined)[]> {
+    let producer = await this.#open(owner, session);
+    const written: Promise<Letter>[] = [];
+    const offsets = letters.map(async ({ offset, record }) => {
+      if (offset < this.#cursor) return undefined;
+      const [known, checksum] = [this.#letters.get(offset), letterChecksumOf(record)];
+      if (known?.checksum === checksum) return known.letterOffset;
+      const batch = encodeBatch([record], { ...producer, batchBytesMax: batchBytesMaxLargest });
+      producer = { ...producer, baseSequence: (producer.baseSequence + 1) >>> 0 };
+      const appended = session.append(this.#call, batch, { group: owner.group });
+      written.push(appended.then(({ baseOffset }) => ({ offset, checksum, letterOffset: baseOffset })));
+      return (await written.at(-1)!).letterOffset;
+    });
     this.#producer = undefined;
-    const { baseOffset } = await session.append(this.#call, batch, { group: owner.group });
-    this.#producer = { ...producer, baseSequence: (producer.baseSequence + 1) >>> 0 };
-    this.#note({ offset, checksum, letterOffset: baseOffset });
-    this.#readOffset = baseOffset + 1;
-    return baseOffset;
+    // After a failure, the next turn fences the other appends, and reads those that were stored.
+    const result = await Promise.all(offsets);
+    for (const letter of await Promise.all(written)) {
+      this.#note(letter);
+      this.#readOffset = letter.letterOffset + 1;
+    }
+    this.#producer = producer;
+    return result;
   }
 
   /** Takes over from earlier writers. After a failure, the next call continues to read. */

@@ -1,6 +1,6 @@
 import { groupsV1 } from '@commitlog/api';
 import type { Session } from '@commitlog/broker';
-import { deadLetterHeaders, encodeBatch, stampBatch } from '@commitlog/record';
+import { deadLetterHeaders, encodeBatch, records, stampBatch } from '@commitlog/record';
 import { expect, it, vi } from 'vitest';
 import { DeadLetters } from '../../src/dead-letters/dead-letters.js';
 import { rewindLogs } from '../../src/restore/cursor-rewind.js';
@@ -56,7 +56,8 @@ async function open() {
           )
         ).repeated!,
       leave: () => member.leave(),
-      append: (batch: Buffer, offset?: bigint) => system.result(letters.append({ ...owner, batch, offset }, caller)),
+      append: (batch: Buffer, offset?: bigint, ...furtherOffsets: bigint[]) =>
+        system.result(letters.append({ ...owner, batch, offset, furtherOffsets }, caller)),
       find: async () => (await system.result(letters.find(owner, caller))).records.map(({ offset }) => offset),
     };
   };
@@ -70,7 +71,7 @@ async function open() {
   };
   const replay = (group: string) =>
     system.result(letters.replay({ group, log: 'orders', isToSource: false, after: '' }, caller));
-  return { join, reset, replay, recover, session, access: coordinator.parts.access };
+  return { join, reset, replay, recover, session, clock, access: coordinator.parts.access };
 }
 
 it.each([1n, undefined])('no group can make another one skip a record (offset: %s)', async (offset) => {
@@ -103,6 +104,57 @@ it('a former owner does not open the producer again', async () => {
   await billing.leave();
   await expect(billing.append(letterOf(1, 'billing'), 1n)).rejects.toMatchObject({ code: 'PRODUCER_FENCED' });
   expect(session.openProducer).toHaveBeenCalledOnce();
+});
+
+const lettersOf = (...offsets: number[]): Buffer =>
+  encodeBatch(offsets.flatMap((offset) => [...records(letterOf(offset, 'billing'))]));
+
+it('appends the letters of a call together, apart from those that it has', async () => {
+  const { join, session } = await open();
+  const billing = await join('billing');
+  await billing.append(lettersOf(2), 2n);
+  const store = session.append.getMockImplementation()!;
+  const both = Promise.withResolvers<void>();
+  session.append.mockImplementationOnce((...call) => store(...call).then((stored) => both.promise.then(() => stored)));
+  session.append.mockImplementationOnce((...call) => store(...call).finally(both.resolve));
+  expect(await billing.append(lettersOf(3, 2, 1), 3n, 2n, 1n)).toMatchObject({
+    baseOffset: 1n,
+    furtherOffsets: [0n, 2n],
+  });
+  await billing.leave();
+  expect(await (await join('billing')).find()).toEqual([2n, 3n, 1n]);
+});
+
+it('slows letters down before it would forget those that the cursor has not passed', async () => {
+  const { join, clock } = await open();
+  const billing = await join('billing');
+  const slowCalls: number[] = [];
+  for (let call = 0; call <= 10; call += 1) {
+    const offsets = Array.from({ length: 1000 }, (_, at) => 1000 * call + at);
+    const beganMs = clock.monotonicMs();
+    await billing.append(lettersOf(...offsets), ...offsets.map(BigInt));
+    if (clock.monotonicMs() - beganMs >= 3000) slowCalls.push(call);
+  }
+  expect(slowCalls).toEqual([10]);
+});
+
+it('a repeated call appends only the letters that the first one has not stored', async () => {
+  const { join, session } = await open();
+  const billing = await join('billing');
+  session.append
+    .mockImplementationOnce(session.append.getMockImplementation()!)
+    .mockRejectedValueOnce(new Error('no answer'));
+  await expect(billing.append(lettersOf(1, 2), 1n, 2n)).rejects.toThrow('no answer');
+  expect(await billing.append(lettersOf(1, 2), 1n, 2n)).toMatchObject({ baseOffset: 0n, furtherOffsets: [1n] });
+});
+
+it.each([
+  ['got one twice', [1n]],
+  ['one record for each of 3 offsets, got 2', [2n, 3n]],
+  ['at most 1000 letters', Array.from({ length: 1000 }, (_, at) => BigInt(2 + at))],
+])('refuses offsets that do not fit the letters: %s', async (message, further) => {
+  const billing = await (await open()).join('billing');
+  await expect(billing.append(lettersOf(1, 2), 1n, ...further)).rejects.toThrow(message);
 });
 
 it('a direct reader of a dead-letter log has nothing to skip', async () => {

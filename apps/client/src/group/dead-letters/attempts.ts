@@ -1,9 +1,7 @@
 import { failingAttemptsMin, type groupsV1, type LaneKind } from '@commitlog/api/client';
 import {
-  batchBytesMaxLargest,
   deadLetterHeaders,
   earlierLetterHeader,
-  encodeBatch,
   originalHeaders,
   type RecordHeader,
   type RecordInput,
@@ -11,7 +9,7 @@ import {
 } from '@commitlog/record';
 import { Backoff, backoffMs } from '@commitlog/runtime';
 import { CommitlogError } from '../../errors.js';
-import { isFinal, unencodable } from '../../failures.js';
+import { isFinal } from '../../failures.js';
 import type { FailedRecord } from '../../public/consumer.js';
 import type { BatchPlace } from '../../public/record.js';
 import { verdictOf } from '../../public/verdicts.js';
@@ -21,6 +19,7 @@ import type { KeptJobs } from '../membership/kept-jobs.js';
 import type { LogStatus } from '../progress/log-status.js';
 import type { Retries } from '../progress/retries.js';
 import type { GroupWorld } from '../world.js';
+import { LetterCalls } from './letter-calls.js';
 import { searchLetters } from './letter-search.js';
 import type { LettersAhead } from './letters-ahead.js';
 
@@ -33,7 +32,7 @@ export interface AttemptsWorker {
   readonly kept: KeptJobs | undefined;
   readonly letters: LettersAhead;
   readonly retries: Retries;
-  readonly saves: { readonly isStored: boolean };
+  readonly saves: { readonly isStored: boolean; wroteLetter(): void };
   readonly status: LogStatus;
   mayWriteLetter(): Promise<boolean>;
   originOf(offset: number): number;
@@ -103,6 +102,7 @@ const repeatedAttemptsMax = 5;
 export class Attempts {
   readonly #init: AttemptsInit;
   readonly #with: AttemptsComponents;
+  readonly #calls = new WeakMap<AttemptsWorker, LetterCalls>();
 
   constructor(init: AttemptsInit, components: AttemptsComponents) {
     this.#init = init;
@@ -278,6 +278,7 @@ export class Attempts {
     const isWritten = await this.#writeLetter(worker, view, failed, deadLetterLog);
     worker.status.refusedLetters.delete(view.offset);
     if (!isWritten) return false;
+    worker.saves.wroteLetter();
     worker.status.failed(failed, { isDeadLetter: true });
     this.#with.events.deadLetter(failed);
     return true;
@@ -330,16 +331,12 @@ export class Attempts {
   async #append(worker: AttemptsWorker, offset: number, letter: RecordInput): Promise<void> {
     const { group, memberId } = this.#init;
     const { logId, epoch } = worker.assigned;
-    let batch: Buffer;
-    try {
-      batch = encodeBatch([letter], { batchBytesMax: batchBytesMaxLargest });
-    } catch (error) {
-      throw unencodable(error, [letter]);
-    }
+    const calls = this.#calls.getOrInsertComputed(
+      worker,
+      () => new LetterCalls({ group, memberId, logId, epoch }, this.#with.world),
+    );
     const isRepeated = offset < worker.cursor || worker.letters.isRepeated(offset);
-    const once = isRepeated ? {} : { offset: BigInt(offset) };
-    const { baseOffset } = await this.#with.world.appendDeadLetters({ group, memberId, logId, epoch, batch, ...once });
-    worker.letters.written(offset, baseOffset);
+    worker.letters.written(offset, await (isRepeated ? calls.appendAgain(letter) : calls.appendOnce(offset, letter)));
   }
 
   #headersOf({ log, offset, error, attempts }: FailedRecord): RecordHeader[] {

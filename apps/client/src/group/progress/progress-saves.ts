@@ -50,6 +50,8 @@ interface ProgressState {
  * them, and the cluster must still know their dead letters then.
  */
 const unsavedMax = 10_000;
+/** The cursor is saved after this many dead letters. The cluster slows down 10,000 unsaved ones. */
+const lettersPerSave = 2500;
 /** Progress with more lanes than this takes turns with that of other logs. */
 const smallLanesMax = 100;
 const none = Buffer.alloc(0);
@@ -82,6 +84,7 @@ export class ProgressSaves {
   #reported = { finished: 0, sequence: 0, front: 0 };
   #savedFinished = 0;
   #isUrgent = false;
+  #letters = 0;
 
   constructor(stored: groupsV1.StoredProgress | undefined, retries: Retries, components: ProgressSavesComponents) {
     this.#retries = retries;
@@ -150,6 +153,11 @@ export class ProgressSaves {
   /** Whether the cluster lacks that change, and will store it. */
   get awaitsChange(): boolean {
     return this.isStored && this.#savedSequence < this.#awaitedSequence;
+  }
+
+  wroteLetter(): void {
+    this.#letters += 1;
+    if (this.#letters % lettersPerSave === 0) this.#with.syncSoon();
   }
 
   finished(): void {

@@ -600,10 +600,14 @@ export interface AppendDeadLettersRequest {
   /** One record batch without a producer, as in AppendRequest. */
   batch: Uint8Array;
   /**
-   * The offset of the batch's only record, as the cursor counts it. Nothing is appended if that
-   * record has a letter already, or if the cursor has passed it.
+   * The offset of the batch's first record, as the cursor counts it. A letter is not appended if
+   * its record has one already, or if the cursor has passed it.
    */
-  offset?: bigint | undefined;
+  offset?:
+    | bigint
+    | undefined;
+  /** With `offset`: the same for each further record. At most 999, and all offsets differ. */
+  furtherOffsets: bigint[];
 }
 
 export interface AppendDeadLettersResponse {
@@ -611,6 +615,8 @@ export interface AppendDeadLettersResponse {
   log: string;
   /** Offset of the first record there; 0 if the cursor has passed `offset`. */
   baseOffset: bigint;
+  /** The same for each of `further_offsets`. */
+  furtherOffsets: bigint[];
 }
 
 export interface FindDeadLettersRequest {
@@ -5073,7 +5079,15 @@ export const SyncStreamResponse: MessageFns<SyncStreamResponse> = {
 };
 
 function createBaseAppendDeadLettersRequest(): AppendDeadLettersRequest {
-  return { group: "", memberId: "", logId: "", epoch: 0, batch: new Uint8Array(0), offset: undefined };
+  return {
+    group: "",
+    memberId: "",
+    logId: "",
+    epoch: 0,
+    batch: new Uint8Array(0),
+    offset: undefined,
+    furtherOffsets: [],
+  };
 }
 
 export const AppendDeadLettersRequest: MessageFns<AppendDeadLettersRequest> = {
@@ -5098,6 +5112,16 @@ export const AppendDeadLettersRequest: MessageFns<AppendDeadLettersRequest> = {
         throw new globalThis.Error("value provided for field message.offset of type uint64 too large");
       }
       writer.uint32(160).uint64(message.offset);
+    }
+    if (message.furtherOffsets.length !== 0) {
+      writer.uint32(242).fork();
+      for (const v of message.furtherOffsets) {
+        if (BigInt.asUintN(64, v) !== v) {
+          throw new globalThis.Error("a value provided in array field furtherOffsets of type uint64 is too large");
+        }
+        writer.uint64(v);
+      }
+      writer.join();
     }
     return writer;
   },
@@ -5163,6 +5187,24 @@ export const AppendDeadLettersRequest: MessageFns<AppendDeadLettersRequest> = {
             message.offset = reader.uint64() as bigint;
             continue;
           }
+          case 30: {
+            if (tag === 240) {
+              message.furtherOffsets.push(reader.uint64() as bigint);
+
+              continue;
+            }
+
+            if (tag === 242) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.furtherOffsets.push(reader.uint64() as bigint);
+              }
+
+              continue;
+            }
+
+            break;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5186,12 +5228,13 @@ export const AppendDeadLettersRequest: MessageFns<AppendDeadLettersRequest> = {
     message.epoch = object.epoch ?? 0;
     message.batch = object.batch ?? new Uint8Array(0);
     message.offset = (object.offset !== undefined && object.offset !== null) ? BigInt(object.offset) : undefined;
+    message.furtherOffsets = object.furtherOffsets?.map((e) => BigInt(e)) || [];
     return message;
   },
 };
 
 function createBaseAppendDeadLettersResponse(): AppendDeadLettersResponse {
-  return { log: "", baseOffset: 0n };
+  return { log: "", baseOffset: 0n, furtherOffsets: [] };
 }
 
 export const AppendDeadLettersResponse: MessageFns<AppendDeadLettersResponse> = {
@@ -5204,6 +5247,16 @@ export const AppendDeadLettersResponse: MessageFns<AppendDeadLettersResponse> = 
         throw new globalThis.Error("value provided for field message.baseOffset of type uint64 too large");
       }
       writer.uint32(88).uint64(message.baseOffset);
+    }
+    if (message.furtherOffsets.length !== 0) {
+      writer.uint32(162).fork();
+      for (const v of message.furtherOffsets) {
+        if (BigInt.asUintN(64, v) !== v) {
+          throw new globalThis.Error("a value provided in array field furtherOffsets of type uint64 is too large");
+        }
+        writer.uint64(v);
+      }
+      writer.join();
     }
     return writer;
   },
@@ -5237,6 +5290,24 @@ export const AppendDeadLettersResponse: MessageFns<AppendDeadLettersResponse> = 
             message.baseOffset = reader.uint64() as bigint;
             continue;
           }
+          case 20: {
+            if (tag === 160) {
+              message.furtherOffsets.push(reader.uint64() as bigint);
+
+              continue;
+            }
+
+            if (tag === 162) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.furtherOffsets.push(reader.uint64() as bigint);
+              }
+
+              continue;
+            }
+
+            break;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5258,6 +5329,7 @@ export const AppendDeadLettersResponse: MessageFns<AppendDeadLettersResponse> = 
     message.baseOffset = (object.baseOffset !== undefined && object.baseOffset !== null)
       ? BigInt(object.baseOffset)
       : 0n;
+    message.furtherOffsets = object.furtherOffsets?.map((e) => BigInt(e)) || [];
     return message;
   },
 };
