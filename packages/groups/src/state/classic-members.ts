@@ -19,7 +19,9 @@ import {
 } from './kafka-protocol.js';
 
 /** The first member of an empty group waits this long, in ms, for others that start with it. */
-const initialDelayMs = 250;
+const aloneDelayMs = 10;
+/** The same once there is another. A later member must wait for the others' next heartbeats. */
+const togetherDelayMs = 250;
 /** After the restart of a leader, its topics are checked at most this often, in ms. */
 const topicsCheckMs = 1000;
 
@@ -68,7 +70,7 @@ export class ClassicMembers {
   #isLeaderWatching: boolean;
   #phaseBeganMs: number;
   /** The joins are not complete before this time. */
-  #gatheredMs = Number.NEGATIVE_INFINITY;
+  #firstJoinMs = Number.NEGATIVE_INFINITY;
   #topicsCheckedMs = Number.NEGATIVE_INFINITY;
   #replies: Reply[] = [];
   #isChanged = false;
@@ -230,6 +232,11 @@ export class ClassicMembers {
     if (!isFullyShared(this.roster, this.#topics)) this.#rebalance(nowMs);
   }
 
+  /** Until when a group that was empty collects joins. */
+  get #gatheredMs(): number {
+    return this.#firstJoinMs + (this.#members.size + this.#offers.size > 1 ? togetherDelayMs : aloneDelayMs);
+  }
+
   /** The member that sends a join; `undefined` for a new one. */
   #joiner(request: JoinRequest): Member | undefined {
     const { memberId } = request;
@@ -294,7 +301,7 @@ export class ClassicMembers {
 
   #rebalance(nowMs: number): void {
     if (this.#phase === 'joining') return;
-    if (this.#phase === 'empty') this.#gatheredMs = nowMs + initialDelayMs;
+    if (this.#phase === 'empty') this.#firstJoinMs = nowMs;
     this.interrupt(nowMs);
     this.#enter('joining', nowMs);
   }
