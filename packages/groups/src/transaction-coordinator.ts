@@ -13,6 +13,7 @@ import { type Markers, MarkerWriter, markerOf } from './transactions/markers.js'
 import {
   type Added,
   type AddedLogs,
+  busy,
   type InitRequest,
   type MovedCursor,
   type Outcome,
@@ -133,15 +134,19 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
     const { table, clock } = this.#with;
     const untilMs = clock.monotonicMs() + waitMsMax;
     const { id, logs } = attempt;
-    const { producerId, epoch, request } = await this.#run(() => {
+    const stored = await this.#run(() => {
       const next = started(table.all.get(id), attempt, this.#context);
-      // Usually this write can also open the transaction, so that `addLogs` needs none.
+      // Usually this write can also open the transaction, which saves the call `addLogs`.
       const canOpen = logs.length > 0 && next.request?.results === undefined && !isFinishing(next);
-      const stored = canOpen ? withLogs(opened(next, clock.wallMs()), logs) : next;
-      table.requireRoom(id, stored);
-      table.admit(id, stored);
-      return stored;
+      const admitted = canOpen ? withLogs(opened(next, clock.wallMs()), logs) : next;
+      table.requireRoom(id, admitted);
+      table.admit(id, admitted);
+      return admitted;
     });
+    const { producerId, epoch, request } = stored;
+    if (isOpen(stored)) {
+      return { producerId, epoch, added: { refused: await this.#mark(logs, markerOf(id, stored, 'begin'), untilMs) } };
+    }
     if (request?.results === undefined) return { producerId, epoch };
     await this.#finished(id, untilMs);
     return { results: request.results };
@@ -458,9 +463,4 @@ function requireValid({ id, timeoutMs }: InitRequest, timeoutMsMax: number): voi
     const message = `expected a transaction timeout of 1 to ${timeoutMsMax} ms, got ${timeoutMs}: lower it, or raise the servers' setting transactions.max-timeout`;
     throw new TransactionError('invalid-timeout', message);
   }
-}
-
-function busy(id: string): TransactionError {
-  const message = `a log has not stored a marker of the transactional id ${JSON.stringify(id)} yet: try again`;
-  return new TransactionError('busy', message);
 }

@@ -90,9 +90,10 @@ export function groupsService(components: GroupsServiceComponents): Handlers<Def
     async appendAtomically(request, context) {
       const bytes = request.appends.reduce((sum, { batch }) => sum + batch.length, 0);
       await broker.throttle('grpcAppend', context).pass(bytes);
-      return await components.atomicAppends
+      const response = await components.atomicAppends
         .append(request, context)
         .catch((error: unknown) => Promise.reject(withAddress(error, addressOf)));
+      return { ...response, coordinator: leadingNode() };
     },
 
     sync: atLeader('sync', async (request, { principal }) => ({

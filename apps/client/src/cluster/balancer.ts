@@ -9,8 +9,8 @@ import { ApiError, connectivityState, experimental, Metadata, rpc, toStatus } fr
 export type CallRole = 'leader' | 'coordinator' | 'lookup' | 'any';
 
 /**
- * Metadata key for the role of a call. The config selector sets it, because a picker does not see
- * method names.
+ * Metadata key for the role of a call. Unless the call has it, the config selector sets it, because
+ * a picker does not see method names.
  */
 export const roleKey = 'commitlog-role';
 

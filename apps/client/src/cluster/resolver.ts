@@ -37,9 +37,10 @@ const roles: Readonly<Record<string, CallRole>> = {
 const selector: experimental.ConfigSelector = {
   invoke: (method, metadata) => {
     const [server] = metadata.get(serverKey);
+    const [role = roles[method] ?? 'any'] = metadata.get(roleKey);
     return {
       methodConfig: { name: [] },
-      pickInformation: { [roleKey]: roles[method] ?? 'any', ...(server !== undefined && { [serverKey]: `${server}` }) },
+      pickInformation: { [roleKey]: `${role}`, ...(server !== undefined && { [serverKey]: `${server}` }) },
       status: 0,
       dynamicFilterFactories: [],
     };

@@ -1,6 +1,7 @@
 import { ApiError, type groupsV1 } from '@commitlog/api/client';
 import { batchBytesMaxLargest, compressBatch } from '@commitlog/record';
 import { Backoff, sleep, TaskLimit } from '@commitlog/runtime';
+import { type CallRole, roleKey } from '../cluster/balancer.js';
 import { askAnyServer, type CallTimeout } from '../connection/any-server.js';
 import type { ClientScope } from '../connection/scopes.js';
 import { CommitlogError } from '../errors.js';
@@ -45,6 +46,12 @@ const lateMs = 4000;
 const spareBytes = 60 * 1024;
 /** Maximum size of the fields of one log in a request, without its batch, its name and its id. */
 const fieldBytes = 24;
+/**
+ * Up to this size, a transaction goes to the coordinator's node, which saves the calls to it.
+ * Larger ones go to all nodes in turn, so that their records do not all pass through one.
+ */
+const smallBytesMax = 16 * 1024;
+const toCoordinator = { metadata: { [roleKey]: 'coordinator' satisfies CallRole } };
 const transactors = new WeakMap<ClientScope, Transactor>();
 
 /** The one that all handles of a client share. */
@@ -158,7 +165,7 @@ export class Transactor {
 
   /** @returns the place of the first record of each batch */
   async #send(appends: groupsV1.AtomicAppend[], call: Call): Promise<Appended[]> {
-    const { groups, components } = this.#scope;
+    const { groups, components, connections } = this.#scope;
     const startedMs = components.clock.monotonicMs();
     const logs = appends.map(({ log }) => log);
     const slot = this.#ids.take(logs) ?? {
@@ -168,6 +175,7 @@ export class Transactor {
     };
     slot.number += 1;
     const request = { transactionalId: slot.id, number: BigInt(slot.number), appends, cursor: call.input?.cursor };
+    const isSmall = appends.reduce((sum, { batch }) => sum + batch.length, 0) <= smallBytesMax;
     let [attempt, isForgotten] = [0, false];
     const noteFailure = (error: unknown): never => {
       if (!(error instanceof ApiError)) throw error;
@@ -180,9 +188,12 @@ export class Transactor {
     const untilSettled = async (): Promise<groupsV1.AppendAtomicallyResponse> => {
       for (; ; call.endMs = this.#nextEndMs) {
         try {
-          return await this.#ask(call, (how) =>
-            groups.appendAtomically({ ...request, attempt: ++attempt }, how).catch(noteFailure),
-          );
+          return await this.#ask(call, (how) => {
+            attempt += 1;
+            // Retries go to any server, because that node may be the reason for them.
+            const settings = isSmall && attempt === 1 ? { ...how, ...toCoordinator } : how;
+            return groups.appendAtomically({ ...request, attempt }, settings).catch(noteFailure);
+          });
         } catch (error) {
           const mayLearn = call.isInDoubt && !isForgotten && error instanceof CommitlogError && error.retryable;
           if (!mayLearn || !(await call.input?.goesOn(error))) throw error;
@@ -190,7 +201,8 @@ export class Transactor {
       }
     };
     try {
-      const { appended } = await untilSettled();
+      const { appended, coordinator } = await untilSettled();
+      if (coordinator !== undefined) connections.cluster.coordinatorId = coordinator;
       // Only a commit shows that the earlier markers are written. A refusal does not wait for them.
       slot.lateLogs = [];
       return appended.map(({ baseOffset, term, appendTimeMs }) => ({

@@ -7,6 +7,7 @@ import { bufferOf, type Clock, Pace } from '@commitlog/runtime';
 import { requireGroupName } from '../requests.js';
 import { writesPerTurn } from './markers.js';
 import {
+  busy,
   type ProducerClaim,
   type RequestCalls,
   type RequestResult,
@@ -103,8 +104,9 @@ export class AtomicAppends {
       throw aborted(error);
     };
     const appendToAll = async (): Promise<readonly RequestResult[]> => {
-      const [refused] = (await coordinator.addLogs(claim, logs)).refused;
-      if (refused !== undefined) throw refusalOf(refused, logs);
+      const { refused } = started.added ?? (await coordinator.addLogs(claim, logs));
+      if (refused === undefined) throw busy(id);
+      if (refused[0] !== undefined) throw refusalOf(refused[0], logs);
       return await appendAll(parts, claim, { session, clock: this.#with.clock });
     };
     const results = await appendToAll().catch(abort);

@@ -197,21 +197,34 @@ export interface MovedCursor {
   readonly nextOffset: number;
 }
 
+export interface StartedAttempt extends ProducerEpoch {
+  /**
+   * Present if the logs were added. It lacks `refused` if a log has not stored its marker in time.
+   * Absent while an earlier transaction of the id lacks markers: call `addLogs` then.
+   */
+  readonly added?: { readonly refused?: AddedLogs['refused'] | undefined };
+}
+
 /** The calls for the SDK's transactions, which a node runs for one request of a client. */
 export interface RequestCalls extends Pick<TransactionCalls, 'addLogs' | 'end'> {
   /** A new id for requests. It belongs to the subject, and Kafka's clients cannot use it. */
   createId(subject: string): Promise<string>;
   /**
    * Returns the results of a committed request. Otherwise it fences all earlier attempts, aborts
-   * the open one, and returns the producer for this one.
+   * the open one, and returns the producer for this one. If it can, it also adds the logs.
    *
    * @throws TransactionError `fenced` if a later attempt has started
    */
-  start(attempt: RequestAttempt): Promise<ProducerEpoch | { readonly results: readonly RequestResult[] }>;
+  start(attempt: RequestAttempt): Promise<StartedAttempt | { readonly results: readonly RequestResult[] }>;
   /**
    * As `end`, and stores the results and a cursor with the decision.
    *
    * @throws also ApiError `PRODUCER_FENCED` if the cursor has another owner. Then nothing is decided
    */
   commit(claim: ProducerClaim, results: readonly RequestResult[], cursor?: MovedCursor): Promise<void>;
+}
+
+export function busy(id: string): TransactionError {
+  const message = `a log has not stored a marker of the transactional id ${JSON.stringify(id)} yet: try again`;
+  return new TransactionError('busy', message);
 }

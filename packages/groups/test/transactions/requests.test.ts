@@ -4,7 +4,7 @@ import { KvError } from '@commitlog/kv';
 import { expect, it, vi } from 'vitest';
 import type { GroupCoordinatorComponents } from '../../src/coordinator.js';
 import { AtomicAppends } from '../../src/transactions/atomic-appends.js';
-import type { ProducerClaim, ProducerEpoch } from '../../src/transactions/transaction-calls.js';
+import type { ProducerClaim, StartedAttempt } from '../../src/transactions/transaction-calls.js';
 import { TestTransactions } from './transactions.js';
 
 const results = [{ baseOffset: 7, term: 1, appendTime: 1000 }];
@@ -16,8 +16,9 @@ async function withId(components: Partial<GroupCoordinatorComponents> = {}) {
   const start = (number: number, attempt: number, subject = 'alice') =>
     test.calls.start({ ...sender, subject, number, attempt, logs: [test.a] });
   const begin = async (number: number, attempt: number): Promise<ProducerClaim> => {
-    const claim = { ...sender, ...((await test.result(start(number, attempt))) as ProducerEpoch) };
-    await test.result(test.calls.addLogs(claim, [test.a]));
+    const { added, ...producer } = (await test.result(start(number, attempt))) as StartedAttempt;
+    const claim = { ...sender, ...producer };
+    if (added === undefined) await test.result(test.calls.addLogs(claim, [test.a]));
     return claim;
   };
   const commit = (claim: ProducerClaim): Promise<string> => test.codeOf(test.calls.commit(claim, results));
@@ -35,6 +36,14 @@ it('answers the retry of a committed request with its results, also on a success
   test.elect();
   expect(await test.result(start(1, 2))).toEqual({ results });
   expect(test.marked.filter((marker) => marker.includes('begin'))).toEqual(['a begin 1']);
+});
+
+it('begins a transaction in its logs with the start, unless an earlier one must end first', async () => {
+  const { test, start } = await withId();
+  expect(await test.result(start(1, 1))).toMatchObject({ added: { refused: [] } });
+  expect(test.marked).toEqual(['a begin 1']);
+  expect(await test.result(start(1, 2))).not.toHaveProperty('added');
+  expect(test.marked).not.toContain('a begin 2');
 });
 
 it('aborts and fences an undecided attempt when the request is repeated', async () => {

@@ -52,6 +52,8 @@ export interface AtomicAppend {
 export interface AppendAtomicallyResponse {
   /** In the order of the request. */
   appended: AtomicallyAppended[];
+  /** As in SyncResponse. That server needs the fewest calls to others for a transaction. */
+  coordinator?: string | undefined;
 }
 
 export interface AtomicallyAppended {
@@ -1615,13 +1617,16 @@ export const AtomicAppend: MessageFns<AtomicAppend> = {
 };
 
 function createBaseAppendAtomicallyResponse(): AppendAtomicallyResponse {
-  return { appended: [] };
+  return { appended: [], coordinator: undefined };
 }
 
 export const AppendAtomicallyResponse: MessageFns<AppendAtomicallyResponse> = {
   encode(message: AppendAtomicallyResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.appended) {
       AtomicallyAppended.encode(v!, writer.uint32(82).fork()).join();
+    }
+    if (message.coordinator !== undefined) {
+      writer.uint32(162).string(message.coordinator);
     }
     return writer;
   },
@@ -1647,6 +1652,14 @@ export const AppendAtomicallyResponse: MessageFns<AppendAtomicallyResponse> = {
             message.appended.push(AtomicallyAppended.decode(reader, reader.uint32()));
             continue;
           }
+          case 20: {
+            if (tag !== 162) {
+              break;
+            }
+
+            message.coordinator = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1665,6 +1678,7 @@ export const AppendAtomicallyResponse: MessageFns<AppendAtomicallyResponse> = {
   fromPartial<I extends Exact<DeepPartial<AppendAtomicallyResponse>, I>>(object: I): AppendAtomicallyResponse {
     const message = createBaseAppendAtomicallyResponse();
     message.appended = object.appended?.map((e) => AtomicallyAppended.fromPartial(e)) || [];
+    message.coordinator = object.coordinator ?? undefined;
     return message;
   },
 };
