@@ -23,6 +23,7 @@ export function librdkafkaSettingsOf(cluster: ProcessCluster): LibrdkafkaSetting
 }
 
 export async function javaSettingsOf(cluster: ProcessCluster): Promise<Properties> {
+  if (cluster.isInsecure) return { 'bootstrap.servers': brokersOf(cluster).join() };
   return {
     'bootstrap.servers': brokersOf(cluster).join(),
     'security.protocol': 'SSL',

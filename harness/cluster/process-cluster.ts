@@ -173,6 +173,10 @@ export class ProcessCluster {
     return `${host}:${port}`;
   }
 
+  get isInsecure(): boolean {
+    return this.#settings.isInsecure ?? false;
+  }
+
   get running(): NodeProcess[] {
     return this.nodes.filter(({ process }) => process !== undefined);
   }

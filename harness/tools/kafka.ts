@@ -55,14 +55,15 @@ export async function startKafka(cluster: ProcessCluster, options: BrokerOptions
 async function propertiesOf(cluster: ProcessCluster, node: NodeProcess): Promise<Properties> {
   const id = (of: NodeProcess): number => cluster.nodes.indexOf(of) + 1;
   const controller = ({ host, adminPort }: NodeProcess): string => `${host}:${adminPort}`;
+  const protocol = cluster.isInsecure ? 'PLAINTEXT' : 'SSL';
   return {
     'process.roles': 'broker,controller',
     'node.id': id(node),
     'controller.quorum.voters': cluster.nodes.map((other) => `${id(other)}@${controller(other)}`).join(','),
     'controller.listener.names': 'CONTROLLER',
-    listeners: `SSL://${node.host}:${node.kafkaPort},CONTROLLER://${controller(node)}`,
-    'listener.security.protocol.map': 'SSL:SSL,CONTROLLER:SSL',
-    'inter.broker.listener.name': 'SSL',
+    listeners: `${protocol}://${node.host}:${node.kafkaPort},CONTROLLER://${controller(node)}`,
+    'listener.security.protocol.map': `${protocol}:${protocol},CONTROLLER:${protocol}`,
+    'inter.broker.listener.name': protocol,
     'ssl.client.auth': 'required',
     'log.dirs': cluster.dataDir(node.name),
     // These shorten only the time between cases: a group starts, and a deleted topic is removed.

@@ -12,6 +12,12 @@ export const fromSources = ['--conditions=@commitlog/source'];
 
 /** @type {Record<string, Benchmark>} all benchmarks, by the name that `pnpm bench` takes */
 export const benchmarks = {
+  everyday: {
+    measures: 'everyday calls, each compared with Redis, BullMQ, NATS, Kafka or another peer',
+    minutes: 25,
+    main: 'harness/bench/everyday/main.ts',
+    builds: ['prepare'],
+  },
   cluster: {
     measures: 'appends to three processes over mutual TLS',
     minutes: 2,

@@ -1,7 +1,7 @@
 /** What the comparisons with BullMQ share: its installation, its server, and the drivers. */
 import { mkdir } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
-import { ProcessCluster } from '../../cluster/process-cluster.js';
+import type { ProcessCluster } from '../../cluster/process-cluster.js';
 import { eventually } from '../../cluster/waiting.js';
 import { installFromNpm, runTool } from '../../tools/cache.js';
 import { Driver } from './driver.js';
@@ -20,9 +20,8 @@ export function startDriver(program: URL, library: string, servers: ProcessClust
   return new Driver([process.execPath, fileURLToPath(program), library, ...addresses], servers.stopped);
 }
 
-/** A Redis that syncs each write before it answers. */
-export async function launchRedis(): Promise<ProcessCluster> {
-  const server = await ProcessCluster.create({ nodes: 1 });
+/** Starts a Redis that syncs each write before it answers, as the only node of a cluster. */
+export async function startRedis(server: ProcessCluster): Promise<void> {
   const node = server.node('n1');
   const settings = {
     bind: node.host,
@@ -38,5 +37,4 @@ export async function launchRedis(): Promise<ProcessCluster> {
   server.run(node, ['redis-server', ...Object.entries(settings).flatMap(([name, value]) => [`--${name}`, value])]);
   const ping = ['redis-cli', '-h', settings.bind, '-p', settings.port, 'ping'];
   await eventually(() => runTool(ping), { check: server.checkRunning, timeoutMs: 10_000 });
-  return server;
 }

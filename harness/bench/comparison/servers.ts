@@ -40,7 +40,7 @@ export function commitlogServers(checkout: string, flags: readonly string[] = []
 /** @param benchmark chooses the load in KafkaDriver.java */
 export function byJavaClient<Figures extends Throughput>(
   servers: Servers,
-  benchmark: 'peers' | 'pipeline' | 'transactions',
+  benchmark: 'everyday' | 'peers' | 'pipeline' | 'transactions',
 ): System<Client<Figures>> {
   return {
     ...(servers.nodes && { nodes: { ...servers.nodes, hasKafka: true } }),
@@ -58,5 +58,13 @@ async function compiledDriver(cluster: ProcessCluster): Promise<string[]> {
   const classes = join(cluster.dir, 'classes');
   const classPath = `${await kafkaClassPath()}${delimiter}${classes}`;
   await runTool(['javac', '-cp', classPath, '-d', classes, ...(await readdir(javaSources))], javaSources);
-  return ['java', '-cp', classPath, 'KafkaDriver', await writeJavaSettings(cluster)];
+  // Without this flag, loading the library of LZ4 or zstd prints a warning.
+  return [
+    'java',
+    '--enable-native-access=ALL-UNNAMED',
+    '-cp',
+    classPath,
+    'KafkaDriver',
+    await writeJavaSettings(cluster),
+  ];
 }

@@ -13,14 +13,12 @@
  * "readMbPerSecond" }`, or is `null` if it was not measured.
  */
 
-import { fileURLToPath } from 'node:url';
 import { parsed, readFlags } from '../../../scripts/kit/flags.js';
 import { exitOnInterrupt } from '../../cluster/interrupt.js';
 import { ProcessCluster } from '../../cluster/process-cluster.js';
-import { eventually } from '../../cluster/waiting.js';
 import { launchHttp, urlsOf } from '../../http/nodes.js';
-import { installFromNpm } from '../../tools/cache.js';
 import { type HttpResult, measureServer } from './measure.js';
+import { startReference } from './reference.js';
 
 const flags = readFlags('pnpm bench http', {
   seconds: parsed('N', (text = '4') => {
@@ -31,7 +29,9 @@ const flags = readFlags('pnpm bench http', {
 });
 exitOnInterrupt();
 const commitlog = await measureCluster('Commitlog, three nodes', await launchHttp(), '/streams/');
-const reference = await measureCluster('reference server, one process', await launchReference(), '/v1/stream/');
+const server = await ProcessCluster.create({ nodes: 1 });
+await startReference(server);
+const reference = await measureCluster('reference server, one process', server, '/v1/stream/');
 const ursula = flags.ursula === undefined ? null : await measure('Ursula', flags.ursula);
 if (flags.json) console.log(JSON.stringify({ commitlog, reference, ursula }));
 
@@ -47,16 +47,4 @@ async function measure(title: string, bases: readonly URL[]): Promise<HttpResult
   const result = await measureServer(bases, flags.seconds * 1000);
   if (!flags.json) console.log(title, result);
   return result;
-}
-
-/** The protocol's reference server, a single process that syncs each append. */
-async function launchReference(): Promise<ProcessCluster> {
-  const name = '@durable-streams/server';
-  const module = `${await installFromNpm(name, '0.3.7')}/node_modules/${name}/dist/index.js`;
-  const main = fileURLToPath(new URL('./reference-server.mjs', import.meta.url));
-  const cluster = await ProcessCluster.create({ nodes: 1 });
-  const node = cluster.node('n1');
-  cluster.run(node, [process.execPath, main, module, cluster.dir, `${node.httpPort}`]);
-  await eventually(() => fetch(urlsOf(cluster)[0]!, { method: 'HEAD' }), { check: cluster.checkRunning });
-  return cluster;
 }

@@ -32,7 +32,7 @@ final class KafkaDriver {
 
   private final Properties settings = new Properties();
   private final String benchmark;
-  private final Admin admin;
+  final Admin admin;
   private Load load;
   private int topicsCreated;
 
@@ -70,6 +70,7 @@ final class KafkaDriver {
 
   private Load open(Scanner input) throws Exception {
     return switch (benchmark) {
+      case "everyday" -> new EverydayLoad(this);
       case "pipeline" -> new PipelineLoad(this, input.nextInt(), input.nextInt());
       case "transactions" -> new TransactionsLoad(this, input.nextInt());
       default -> new PeersLoad(this);

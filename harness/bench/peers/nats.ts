@@ -1,14 +1,12 @@
-import { writeFile } from 'node:fs/promises';
 import { AckPolicy, DeliverPolicy, type JetStreamManager, jetstream, jetstreamManager } from '@nats-io/jetstream';
 import { connect, createInbox, type NatsConnection, nanos } from '@nats-io/transport-node';
 import type { NodeProcess, ProcessCluster } from '../../cluster/process-cluster.js';
 import { eventually } from '../../cluster/waiting.js';
-import { buildWithGo, builtPathOf, type GoProgram } from '../../tools/cache.js';
+import { natsVersion, prepareNats, startNats } from '../../tools/nats.js';
 import { value } from '../records.js';
 import { measureOf } from './measure.js';
 import type { Peer } from './system.js';
 
-const program: GoProgram = { name: 'nats-server', module: 'github.com/nats-io/nats-server/v2', version: '2.15.3' };
 const stream = 'bench';
 const timeoutMs = 30_000;
 const batchRecords = 1000;
@@ -28,13 +26,13 @@ export const nats: Peer = natsWith(
 
 function natsWith(variant: string, jetStream: object, sync: string): Peer {
   return {
-    title: `NATS ${program.version}, ${variant}`,
+    title: `NATS ${natsVersion}, ${variant}`,
     settings:
       'a JetStream stream in files, with three replicas; atomic batches of 1,000 messages, 8 in flight; a push consumer without acknowledgements, and without TLS',
     sync,
-    prepare: () => buildWithGo(program),
+    prepare: prepareNats,
     async start(cluster) {
-      await Promise.all(cluster.nodes.map((node) => start(cluster, node, jetStream)));
+      await startNats(cluster, jetStream);
       const connection = await connectToLeader(cluster);
       const client = jetstream(connection, { timeout: timeoutMs });
       // The server writes small messages as TLS records of 512 bytes, which makes reading several
@@ -107,29 +105,6 @@ async function addConsumer(
     if (cluster?.leader === node) return { name, inbox };
     await manager.consumers.delete(stream, name);
   }
-}
-
-/** Its configuration file accepts JSON. */
-async function start(cluster: ProcessCluster, node: NodeProcess, jetStream: object): Promise<void> {
-  const { ca, cert, key } = cluster.tlsFiles(node.name);
-  const tls = { ca_file: ca, cert_file: cert, key_file: key, verify: true, timeout: timeoutMs / 1000 };
-  const clusterAddress = ({ host, adminPort }: NodeProcess): string => `${host}:${adminPort}`;
-  const configuration = {
-    server_name: node.name,
-    listen: cluster.addressOf(node),
-    tls,
-    allow_non_tls: true,
-    cluster: {
-      name: 'bench',
-      listen: clusterAddress(node),
-      tls,
-      routes: cluster.nodes.map((other) => `nats://${clusterAddress(other)}`),
-    },
-    jetstream: { store_dir: cluster.dataDir(node.name), ...jetStream },
-  };
-  const path = `${cluster.dir}/${node.name}.conf`;
-  await writeFile(path, JSON.stringify(configuration));
-  cluster.run(node, [builtPathOf(program), '--config', path]);
 }
 
 /** Creates the stream. Another node would have to forward all messages to the stream's leader. */

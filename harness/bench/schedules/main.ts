@@ -24,7 +24,7 @@ import { ProcessCluster } from '../../cluster/process-cluster.js';
 import { installedSdk } from '../../cluster/sdk.js';
 import { eventually } from '../../cluster/waiting.js';
 import { runTool } from '../../tools/cache.js';
-import { installBullmq, launchRedis, startDriver } from '../comparison/bullmq.js';
+import { installBullmq, startDriver, startRedis } from '../comparison/bullmq.js';
 import type { Driver } from '../comparison/driver.js';
 import { settle } from '../comparison/meter.js';
 
@@ -158,7 +158,8 @@ async function launchCommitlog(name: 'oneNode' | 'threeNodes'): Promise<System> 
 async function launchBullmq(): Promise<System> {
   say((await runTool(['redis-server', '--version'])).trim());
   const directory = await installBullmq();
-  const servers = await launchRedis();
+  const servers = await ProcessCluster.create({ nodes: 1 });
+  await startRedis(servers);
   const { host, port } = servers.node('n1');
   const memoryBytes = async (): Promise<number> => {
     const info = await runTool(['redis-cli', '-h', host, '-p', `${port}`, 'info', 'memory']);

@@ -20,7 +20,7 @@ import { ProcessCluster } from '../../cluster/process-cluster.js';
 import { peakRssMbOf } from '../../cluster/process-use.js';
 import { installedSdk } from '../../cluster/sdk.js';
 import { runTool } from '../../tools/cache.js';
-import { installBullmq, launchRedis, startDriver } from '../comparison/bullmq.js';
+import { installBullmq, startDriver, startRedis } from '../comparison/bullmq.js';
 import type { Driver } from '../comparison/driver.js';
 import { settle } from '../comparison/meter.js';
 
@@ -39,7 +39,8 @@ const say = stepPrinter(flags);
 exitOnInterrupt();
 say((await runTool(['redis-server', '--version'])).trim());
 const bullmqDirectory = await installBullmq();
-const redis = await launchRedis();
+const redis = await ProcessCluster.create({ nodes: 1 });
+await startRedis(redis);
 const cluster = await ProcessCluster.launch({ nodes: 1, isInsecure: true, hasDefaultTiming: true });
 const bullmq = startDriver(new URL('bullmq.mjs', import.meta.url), bullmqDirectory, redis);
 const commitlog = startDriver(ownProgram, installedSdk, cluster);
