@@ -101,14 +101,14 @@ export const benchmarks = {
     builds: ['prepare'],
   },
   workers: {
-    measures: 'a worker compared with BullMQ, while keys fail, and with three others on its log',
-    minutes: 4,
+    measures: 'a worker while keys fail, and with three others on its log',
+    minutes: 3,
     main: 'harness/bench/workers/main.ts',
     builds: ['prepare'],
   },
   schedules: {
-    measures: 'scheduled records compared with delayed jobs of BullMQ, on one node and on three',
-    minutes: 12,
+    measures: 'the delivery of many scheduled records, compared with delayed jobs of BullMQ',
+    minutes: 11,
     main: 'harness/bench/schedules/main.ts',
     builds: ['prepare'],
   },

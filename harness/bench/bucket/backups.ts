@@ -7,7 +7,6 @@ import { connectSdk } from '../../cluster/sdk.js';
 import { costOf } from './command-cost.js';
 import { type Figures, figuresOf, type Measurement } from './figures.js';
 import type { Place } from './places.js';
-import { timePlainCopy, writeRandomFile } from './plain-copy.js';
 import { timePlainTransfers } from './programs.js';
 import { appendRandom } from './random-records.js';
 
@@ -22,17 +21,13 @@ type Turn = Readonly<Record<Command, Measurement>>;
 
 const log = 'orders';
 
-/**
- * Measures the places in rounds, and then the delayed bucket once with ten times the data. In a
- * directory, `backup` and `restore` each follow a plain copy, so that both meet the same load.
- */
+/** Measures the places in rounds, and then the delayed bucket once with ten times the data. */
 export async function measureBackups(
   { megabytes, rounds, places }: Settings,
   server: S3Server,
   delayedEndpoint: string,
 ): Promise<object> {
   const cluster = await ProcessCluster.launch({ nodes: 1, flags: withoutElections });
-  const plainFile = join(cluster.dir, 'plain');
   const turnOf = async (place: Place, sizeMb: number): Promise<Turn> => {
     const environment = {
       ...server.environment,
@@ -47,9 +42,9 @@ export async function measureBackups(
     });
     const restore = ['restore', address, 'restored', '--node-id', 'n1'];
     const turn = {
-      backup: await measure(['backup', address], plain?.upload ?? (await timePlainCopy(plainFile))),
+      backup: await measure(['backup', address], plain?.upload),
       verify: await measure(['log', 'verify', address], plain?.download),
-      restore: await measure(restore, plain?.download ?? (await timePlainCopy(plainFile))),
+      restore: await measure(restore, plain?.download),
     };
     for (const name of ['backup', 'restored']) await rm(join(cluster.dir, name), { recursive: true, force: true });
     console.error(`${sizeMb} MB, ${place}: ${JSON.stringify(turn)}`);
@@ -59,7 +54,6 @@ export async function measureBackups(
   // A small log would move to files of its own during the rounds.
   await sdk.logs.create(log, { replicas: 1 });
   await appendRandom(sdk.log(log), megabytes);
-  if (places.includes('directory')) await writeRandomFile(plainFile, megabytes);
   const turns = places.map((): Turn[] => []);
   for (let round = 0; round < rounds; round += 1) {
     for (const step of places.keys()) {

@@ -1,12 +1,12 @@
 /**
- * Backups and the archive, in a directory and with SeaweedFS on loopback. They are compared with a
- * plain copy, and with plain transfers to the same server.
+ * Backups and the archive, in a directory and with SeaweedFS on loopback. The bucket is compared
+ * with plain transfers to the same server.
  *
  *     pnpm bench bucket [--only A,B] [--places A,B] [--rounds N] [--megabytes N] [--logs N]
  *       [--nodes N] [--busy-logs N] [--all-logs N] [--appends-per-second N] [--json]
  *
  * The parts are `backups`, by default of 64 MB, `small-logs`, `archive`, of 200 MB, and `cut`.
- * --places applies to the first two, --logs to `small-logs`, and the second line to `cut`.
+ * --places applies to `backups`, --logs to `small-logs`, and the second line to `cut`.
  * With --json the last line of standard output has one field for each part.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -42,7 +42,7 @@ try {
   using proxy = await startBucketProxy(server.endpoint, () => sleep(delayMs));
   const parts: Record<(typeof names)[number], () => Promise<object>> = {
     backups: () => measureBackups({ ...flags, places, megabytes: flags.megabytes ?? 64 }, server, proxy.endpoint),
-    'small-logs': () => measureSmallLogs({ ...flags, places }, server),
+    'small-logs': () => measureSmallLogs(flags, server),
     // Several times the node's cache, which is then full at both sizes.
     archive: () => measureArchivedReads({ ...flags, megabytes: flags.megabytes ?? 200 }, server, proxy.endpoint),
     cut: () => measureCutPause(flags),

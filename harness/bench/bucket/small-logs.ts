@@ -1,8 +1,4 @@
-/** The first backup of many small logs, and the next one, which finds nothing new. */
-import { execFile } from 'node:child_process';
-import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
+/** The first backup of many small logs into a bucket, and the next one, which finds nothing new. */
 import type { S3Server } from '@commitlog/bucket/test-server';
 import { medianBy } from '../../../scripts/kit/statistics.js';
 import { startBucketProxy } from '../../cluster/bucket-proxy.js';
@@ -10,47 +6,33 @@ import { ProcessCluster, withoutElections } from '../../cluster/process-cluster.
 import { connectSdk } from '../../cluster/sdk.js';
 import { type Cost, costOf } from './command-cost.js';
 import { createLogs } from './numbered-logs.js';
-import type { Place } from './places.js';
 
 interface Settings {
   readonly logs: number;
   readonly rounds: number;
-  readonly places: readonly Place[];
 }
 
 type Runs<T> = Readonly<Record<'first' | 'unchanged', T>>;
 
-/** Each log has one record. The delayed bucket is left out. */
-export async function measureSmallLogs({ logs, rounds, places }: Settings, server: S3Server): Promise<object> {
+/** Each log has one record. */
+export async function measureSmallLogs({ logs, rounds }: Settings, server: S3Server): Promise<object> {
   const cluster = await ProcessCluster.launch({ nodes: 1, flags: withoutElections });
   const sdk = await connectSdk(cluster, { deadlineMs: 120_000 });
   await createLogs(sdk, 0, logs);
   await sdk.close();
-  const timed = async (addressOf: (round: number) => string): Promise<Runs<object>> => {
-    const turns: Runs<Cost>[] = [];
-    for (let round = 0; round < rounds; round += 1) {
-      const args = ['backup', addressOf(round)];
-      turns.push(await twice(() => costOf(cluster, args, server.environment)));
-      console.error(`${args[1]} with ${logs} logs: ${JSON.stringify(turns.at(-1))}`);
-    }
-    return {
-      first: summaryOf(turns.map((turn) => turn.first)),
-      unchanged: summaryOf(turns.map((turn) => turn.unchanged)),
-    };
+  const turns: Runs<Cost>[] = [];
+  for (let round = 0; round < rounds; round += 1) {
+    const args = ['backup', server.newUrl()];
+    turns.push(await twice(() => costOf(cluster, args, server.environment)));
+    console.error(`${args[1]} with ${logs} logs: ${JSON.stringify(turns.at(-1))}`);
+  }
+  const bucket = {
+    first: summaryOf(turns.map((turn) => turn.first)),
+    unchanged: summaryOf(turns.map((turn) => turn.unchanged)),
+    requests: await countRequests(cluster, server),
   };
-  const report: Record<string, unknown> = { logs, rounds };
-  if (places.includes('directory')) {
-    // Removing many files would slow the next round down.
-    const runs = await timed((round) => `backups/${round}`);
-    const { stdout } = await promisify(execFile)('du', ['-sk', join(cluster.dir, 'backups/0')]);
-    report.directory = { ...runs, diskMb: Math.round((1024 * Number.parseInt(stdout, 10)) / 1e6) };
-    await rm(join(cluster.dir, 'backups'), { recursive: true });
-  }
-  if (places.includes('bucket')) {
-    report.bucket = { ...(await timed(() => server.newUrl())), requests: await countRequests(cluster, server) };
-  }
   await cluster.stop();
-  return report;
+  return { logs, rounds, bucket };
 }
 
 /** In runs of their own, because the proxy takes time. */

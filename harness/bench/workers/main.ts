@@ -1,10 +1,10 @@
 /**
- * Compares a worker of Commitlog with one of BullMQ. docs/benchmarks.md describes the method.
+ * A worker while keys fail, and with others on its log. docs/benchmarks.md describes the method.
  *
  *     pnpm bench workers [--rounds N] [--behind N] [--json]
  *
  * With --json the last line of standard output is `{ "commitlog": { "jobsPerSecond",
- * "withFailingKey", "peakRssMb" }, "bullmq": { "jobsPerSecond" }, "sharing": { "one", "four" } }`.
+ * "withFailingKey", "peakRssMb" }, "sharing": { "one", "four" } }`.
  * The rates are medians, in jobs per second. The jobs are added beforehand, 1,000 at a time, which
  * is not measured. In `withFailingKey`, every attempt fails for one customer in 20. `peakRssMb` is
  * the peak of a new worker that passes --behind jobs of a failing key, and finishes 50 others for
@@ -19,9 +19,7 @@ import { exitOnInterrupt } from '../../cluster/interrupt.js';
 import { ProcessCluster } from '../../cluster/process-cluster.js';
 import { peakRssMbOf } from '../../cluster/process-use.js';
 import { installedSdk } from '../../cluster/sdk.js';
-import { runTool } from '../../tools/cache.js';
-import { installBullmq, startDriver, startRedis } from '../comparison/bullmq.js';
-import type { Driver } from '../comparison/driver.js';
+import { startDriver } from '../comparison/bullmq.js';
 import { settle } from '../comparison/meter.js';
 
 const ownProgram = new URL('commitlog.mjs', import.meta.url);
@@ -37,12 +35,7 @@ const flags = readFlags('pnpm bench workers', {
 });
 const say = stepPrinter(flags);
 exitOnInterrupt();
-say((await runTool(['redis-server', '--version'])).trim());
-const bullmqDirectory = await installBullmq();
-const redis = await ProcessCluster.create({ nodes: 1 });
-await startRedis(redis);
 const cluster = await ProcessCluster.launch({ nodes: 1, isInsecure: true, hasDefaultTiming: true });
-const bullmq = startDriver(new URL('bullmq.mjs', import.meta.url), bullmqDirectory, redis);
 const commitlog = startDriver(ownProgram, installedSdk, cluster);
 
 await commitlog.ask('fill', commandMsMax);
@@ -59,27 +52,23 @@ printResult(flags, {
     withFailingKey: medianOf('withFailingKey'),
     peakRssMb: await measureMemory(),
   },
-  bullmq: { jobsPerSecond: medianOf('bullmq') },
   sharing: { one: await measureSharing(1), four: await measureSharing(4) },
 });
-await redis.stop();
 await cluster.stop();
 
 /** In jobs per second. */
-type Round = Record<'bullmq' | 'commitlog' | 'withFailingKey', number>;
+type Round = Record<'commitlog' | 'withFailingKey', number>;
 
 async function measureRound(): Promise<Round> {
-  await bullmq.ask('fill', commandMsMax);
   return {
-    bullmq: await measureSlice(bullmq, 'work'),
-    commitlog: await measureSlice(commitlog, 'work'),
-    withFailingKey: await measureSlice(commitlog, 'workWithFailures'),
+    commitlog: await measureSlice('work'),
+    withFailingKey: await measureSlice('workWithFailures'),
   };
 }
 
-async function measureSlice(driver: Driver, command: string): Promise<number> {
-  await Promise.all([settle(cluster), settle(redis)]);
-  return (await driver.ask<{ jobsPerSecond: number }>(command, commandMsMax)).jobsPerSecond;
+async function measureSlice(command: string): Promise<number> {
+  await settle(cluster);
+  return (await commitlog.ask<{ jobsPerSecond: number }>(command, commandMsMax)).jobsPerSecond;
 }
 
 /** In a new process, so that the memory for appending does not count. */

@@ -1,4 +1,4 @@
-/** The jobs, the handler and the timing, which are the same for both systems. */
+/** The jobs, the handler and the timing. */
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 
