@@ -12,6 +12,8 @@ export interface ReaderOwner {
   readonly isFull: boolean;
   /** Whether records that arrive must be dropped, and read again later. */
   readonly isOverfull: boolean;
+  /** The most that the last Fetch has asked of one partition. */
+  readonly askedBytes: number;
   /** Called after each change of a reader's state or size, with the growth of its sizes. */
   onChange(reader: PartitionReader, heldBytes: number, usedBytes: number): void;
   /** Called when a reader has something new: records, bounds, an error, or a need to load. */
@@ -50,6 +52,10 @@ type State = 'stopped' | 'paused' | 'loading' | 'following' | 'watching';
 
 /** The memory of a batch besides its bytes. */
 const bufferBytes = 128;
+/** Small batches are joined up to this size, which is also the default of Java's producer. */
+const joinedBytes = 16 * 1024;
+/** Joined batches stay small enough to fill the client's limit for a partition well. */
+const joinedPerAnswerMin = 16;
 
 /**
  * Follows one partition for one connection, from one Fetch to the next. So a client that waits
@@ -255,8 +261,10 @@ export class PartitionReader {
   }
 
   #convert(bytes: Buffer): void {
-    const { usesLogAppendTime } = this.#settings;
-    const part = toKafkaBatches(bytes, { firstOffset: this.#nextOffset, usesLogAppendTime });
+    const { usesLogAppendTime, heldBytesMax } = this.#settings;
+    const answerBytes = Math.min(heldBytesMax, this.#with.owner.askedBytes);
+    const joinedBytesMax = Math.min(joinedBytes, Math.floor(answerBytes / joinedPerAnswerMin));
+    const part = toKafkaBatches(bytes, { firstOffset: this.#nextOffset, usesLogAppendTime, joinedBytesMax });
     for (const batch of part.records) this.#held.push(batch);
     this.#nextOffset = part.nextOffset;
     this.heldBytes += part.byteLength;

@@ -32,7 +32,6 @@ export class ReadAhead implements ReaderOwner, MemoryHolder {
   usedBytes = 0;
   /** Whether a Fetch is about to take the records, so that they must not be dropped. */
   isAwaited = false;
-  /** The most that the last Fetch has asked of one partition. */
   askedBytes = 0;
   readonly #with: ReadAheadComponents;
   #heldBytes = 0;

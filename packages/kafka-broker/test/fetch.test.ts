@@ -148,9 +148,11 @@ function nodeWith(partitions: number, memoryBytes = 2 ** 27) {
       const answers = responses![0]!.partitions!;
       for (const { partitionIndex: at, records, lastStableOffset, highWatermark } of answers) {
         ends[at!] = { lastStableOffset, highWatermark };
-        const bases = (records as Buffer[]).map((batch) => Number(batch.readBigInt64BE(0)));
-        if (bases.length > 0) expect(bases).toEqual(bases.map((_, count) => offsets[at!]! + count));
-        offsets[at!]! += bases.length;
+        for (const batch of records as Buffer[]) {
+          expect(Number(batch.readBigInt64BE(0))).toBe(offsets[at!]);
+          // Small batches are joined. This is the number of records.
+          offsets[at!]! += batch.readInt32BE(57);
+        }
       }
       await settle();
       return answers.map(({ errorCode = 0 }) => errorCode);

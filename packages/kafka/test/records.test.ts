@@ -4,6 +4,7 @@ import {
   compressBatch,
   decompressBatch,
   encodeBatch,
+  encodeBlank,
   encodeControlBatch,
   encodeRequestBatch,
   isCompressed,
@@ -78,6 +79,37 @@ it('keeps records of all shapes through both conversions', () => {
     const batch = encodeBatch(Array.from({ length: random.pick([1, 2, 3, 70]) }, record));
     expect(fromKafkaBatch(toKafkaBatches(compressBatch(batch)).records[0]!)).toEqual(batch);
   }
+});
+
+it('joins small batches into the one that has all their records', () => {
+  const singles = Array.from({ length: 70 }, () => sample()).flat();
+  const forms = [
+    encodeBatch,
+    (records: RecordInput[]) => encodeRequestBatch(records, 'request'),
+    (records: RecordInput[]) => compressBatch(encodeBatch(records)),
+  ];
+  const bytes = Buffer.concat(singles.map((record, at) => stamped(forms[(at % 7) % 3]!([record]), 1000 + at)));
+  expect(toKafkaBatches(bytes, { joinedBytesMax: 2 ** 20 })).toEqual(
+    toKafkaBatches(stamped(encodeBatch(singles), 1000)),
+  );
+});
+
+it('joins no batches across a gap, a blank, the size limit or distant times', () => {
+  const at = (offset: number, when = time) => stamped(encodeBatch([{ time: when, value: empty }]), offset);
+  const far = [at(10, -Number.MAX_SAFE_INTEGER), at(11)];
+  const bytes = Buffer.concat([at(0), at(1), at(3), stamped(encodeBlank(1), 4), at(5), at(6), at(7), at(8), ...far]);
+  const { records } = toKafkaBatches(bytes, { joinedBytesMax: 3 * at(0).length });
+  expect(records.map((batch) => Number(batch.readBigInt64BE(0)))).toEqual([0, 3, 4, 5, 8, 10, 11]);
+});
+
+it('joins only batches with the same append time with LogAppendTime', () => {
+  const all = [5, 5, 6].map((appendTime, baseOffset) => {
+    const batch = encodeBatch([{ value: empty }]);
+    stampBatch(batch, { index: 1, term: 1, baseOffset, appendTime });
+    return batch;
+  });
+  const { records } = toKafkaBatches(Buffer.concat(all), { joinedBytesMax: 1000, usesLogAppendTime: true });
+  expect(records.map((batch) => Number(batch.readBigInt64BE(fieldAt.maxTime)))).toEqual([5, 6]);
 });
 
 it('reports the append time for all records with LogAppendTime', () => {

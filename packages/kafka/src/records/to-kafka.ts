@@ -33,6 +33,11 @@ export interface ToKafkaOptions {
   readonly bytesMax?: number | undefined;
   /** Report the batch's append time as the time of its records. Default false. */
   readonly usesLogAppendTime?: boolean | undefined;
+  /**
+   * Consecutive batches become one, as long as they have at most this size together. Both sides
+   * spend more time on a batch than on a small record. Default 0.
+   */
+  readonly joinedBytesMax?: number | undefined;
 }
 
 export interface KafkaBatches {
@@ -52,18 +57,49 @@ export interface KafkaBatches {
  * @throws BatchError if their structure is invalid
  */
 export function toKafkaBatches(bytes: Buffer, options: ToKafkaOptions = {}): KafkaBatches {
-  const { firstOffset = 0, bytesMax = Infinity, usesLogAppendTime = false } = options;
+  const { firstOffset = 0, bytesMax = Infinity, usesLogAppendTime = false, joinedBytesMax = 0 } = options;
   const records: Buffer[] = [];
   let [byteLength, nextOffset] = [0, firstOffset];
-  for (const batch of batches(bytes, { isChecked: true, batchBytesMax: batchBytesMaxLargest })) {
-    if (countOf(batch) === 0 || nextOffsetOf(batch) <= firstOffset) continue;
-    if (records.length > 0 && byteLength + plainLengthOf(batch) + growthMaxOf(batch) > bytesMax) break;
-    const kafka = isBlank(batch) ? gapMarkerAt(nextOffsetOf(batch) - 1) : convert(plainOf(batch), usesLogAppendTime);
-    records.push(kafka);
-    byteLength += kafka.length;
-    nextOffset = nextOffsetOf(batch);
+  for (const run of runsOf(bytes, { firstOffset, usesLogAppendTime, joinedBytesMax })) {
+    const last = run.at(-1)!;
+    if (records.length > 0 && byteLength + spaceOf(run) > bytesMax) break;
+    const converted = isBlank(last) ? [gapMarkerAt(nextOffsetOf(last) - 1)] : convert(run, usesLogAppendTime);
+    for (const kafka of converted) {
+      records.push(kafka);
+      byteLength += kafka.length;
+    }
+    nextOffset = nextOffsetOf(last);
   }
   return { records, byteLength, nextOffset };
+}
+
+interface RunOptions {
+  readonly firstOffset: number;
+  readonly usesLogAppendTime: boolean;
+  readonly joinedBytesMax: number;
+}
+
+/** Groups the wanted batches that become one batch of Kafka. A blank stays alone. */
+function* runsOf(bytes: Buffer, options: RunOptions): Generator<Buffer[], void, undefined> {
+  let run: Buffer[] = [];
+  let runBytes = 0;
+  for (const batch of batches(bytes, { isChecked: true, batchBytesMax: batchBytesMaxLargest })) {
+    if (countOf(batch) === 0 || nextOffsetOf(batch) <= options.firstOffset) continue;
+    const last = run.at(-1);
+    runBytes += plainLengthOf(batch);
+    if (last !== undefined && (runBytes > options.joinedBytesMax || !continues(last, batch, options))) {
+      yield run;
+      [run, runBytes] = [[], plainLengthOf(batch)];
+    }
+    run.push(batch);
+  }
+  if (run.length > 0) yield run;
+}
+
+/** A batch of Kafka has only one append time. */
+function continues(last: Buffer, batch: Buffer, { usesLogAppendTime }: RunOptions): boolean {
+  if (isBlank(last) || isBlank(batch) || nextOffsetOf(last) !== baseOffsetOf(batch)) return false;
+  return !usesLogAppendTime || appendTimeOf(last) === appendTimeOf(batch);
 }
 
 /** A control record: its key has version 0 and the type "commit", and its value is all zeros. */
@@ -87,49 +123,58 @@ export function gapMarkerAt(offset: number): Buffer {
 }
 
 /**
- * A record gains attributes and an offset delta, and its length may take another byte. If a record
- * gets the append time, the time deltas of its batch may grow from one byte to eight.
+ * The most that a run can take in Kafka's format. A record gains attributes and an offset delta,
+ * and its length may take another byte. Its time delta may grow from one byte to eight.
  */
-function growthMaxOf(batch: Buffer): number {
-  if (isBlank(batch)) return commitRecord.length;
-  return countOf(batch) * (2 + varintBytes(countOf(batch)) + 7);
+function spaceOf(run: readonly Buffer[]): number {
+  const count = nextOffsetOf(run.at(-1)!) - baseOffsetOf(run[0]!);
+  const growth = isBlank(run[0]!) ? commitRecord.length : count * (2 + varintBytes(count) + 7);
+  return run.reduce((sum, batch) => sum + plainLengthOf(batch), growth);
 }
 
-function convert(batch: Buffer, usesLogAppendTime: boolean): Buffer {
-  const shift = growthMaxOf(batch);
-  const space = Buffer.allocUnsafe(shift + batch.length);
-  space.set(batch, shift);
-  const defaultTime = defaultTimeOf(batch);
-  const baseTime = usesLogAppendTime ? appendTimeOf(batch) : baseTimeOf(batch) || defaultTime;
-  const isMarked = hasRequest(batch);
-  const walk = new RecordWalk(batch);
+/** @returns one batch, unless the times of the run are too far apart for it */
+function convert(run: readonly Buffer[], usesLogAppendTime: boolean): Buffer[] {
+  const plain = run.map((batch) => plainOf(batch));
+  const first = plain[0]!;
+  const space = Buffer.allocUnsafe(spaceOf(run));
+  const baseTime = usesLogAppendTime ? appendTimeOf(first) : baseTimeOf(first) || defaultTimeOf(first);
+  let shift = plain.reduce((rest, { length }) => rest - length, space.length);
   let maxTime = -Infinity;
   let at: number = fieldAt.records;
-  for (let offsetDelta = 0; walk.next(); offsetDelta += 1) {
-    const time = usesLogAppendTime ? baseTime : walk.time || defaultTime;
-    maxTime = Math.max(maxTime, time);
-    const start = walk.keyAt - varintBytes(walk.keyLength);
-    const mayHaveOwnHeaders = walk.headerCount > 0 && (isMarked || walk.valueLength === 0);
-    const end = mayHaveOwnHeaders ? removeOwnHeaders(space.subarray(shift), walk, isMarked) : walk.recordEnd;
-    at = writeVarint(space, at, 1 + varintBytes(time - baseTime) + varintBytes(offsetDelta) + end - start);
-    space[at] = 0;
-    at = writeVarint(space, at + 1, time - baseTime);
-    at = writeVarint(space, at, offsetDelta);
-    at = move(space, at, shift + start, shift + end);
+  let count = 0;
+  for (const batch of plain) {
+    space.set(batch, shift);
+    const defaultTime = defaultTimeOf(batch);
+    const isMarked = hasRequest(batch);
+    for (const walk = new RecordWalk(batch); walk.next(); count += 1) {
+      const time = usesLogAppendTime ? baseTime : walk.time || defaultTime;
+      if (batch !== first && !Number.isSafeInteger(time - baseTime))
+        return run.flatMap((each) => convert([each], false));
+      maxTime = Math.max(maxTime, time);
+      const start = walk.keyAt - varintBytes(walk.keyLength);
+      const mayHaveOwnHeaders = walk.headerCount > 0 && (isMarked || walk.valueLength === 0);
+      const end = mayHaveOwnHeaders ? removeOwnHeaders(space.subarray(shift), walk, isMarked) : walk.recordEnd;
+      at = writeVarint(space, at, 1 + varintBytes(time - baseTime) + varintBytes(count) + end - start);
+      space[at] = 0;
+      at = writeVarint(space, at + 1, time - baseTime);
+      at = writeVarint(space, at, count);
+      at = move(space, at, shift + start, shift + end);
+    }
+    shift += batch.length;
   }
   const kafka = space.subarray(0, at);
   // The leader epoch and the producer's fields stay −1.
   kafka.fill(0xff, 0, fieldAt.records);
-  writeInt64(kafka, fieldAt.baseOffset, baseOffsetOf(batch));
+  writeInt64(kafka, fieldAt.baseOffset, baseOffsetOf(first));
   kafka.writeInt32BE(at - fieldAt.leaderEpoch, fieldAt.length);
   kafka[fieldAt.magic] = magic;
   kafka.writeInt16BE(usesLogAppendTime ? attribute.logAppendTime : 0, fieldAt.attributes);
-  kafka.writeInt32BE(countOf(batch) - 1, fieldAt.lastOffsetDelta);
+  kafka.writeInt32BE(count - 1, fieldAt.lastOffsetDelta);
   writeInt64(kafka, fieldAt.baseTime, baseTime);
   writeInt64(kafka, fieldAt.maxTime, maxTime);
-  kafka.writeInt32BE(countOf(batch), fieldAt.count);
+  kafka.writeInt32BE(count, fieldAt.count);
   kafka.writeUInt32BE(crc32c(kafka.subarray(fieldAt.attributes)), fieldAt.crc);
-  return kafka;
+  return [kafka];
 }
 
 /**
