@@ -109,7 +109,7 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
     const [call, offset] = [callOf(request.log), requireOffset(request.offset)];
     try {
       let last: Slice | undefined;
-      for await (last of session.read(call, { from: { offset }, maxBytes: 1, maxBatches: 1, ...byOffset })) {
+      for await (last of session.read(call, { from: { offset }, maxBytes: 1, ...byOffset })) {
         if (last.bytes.length > 0 && isBlank(last.bytes)) throw recordAborted(offset, nextOffsetOf(last.bytes));
         for (const record of recordsFrom(last.bytes, offset)) {
           await this.#with.throttleOf('grpcRead', context).pass(record.value.length);

@@ -50,7 +50,8 @@ export interface ReadOptions {
   readonly maxBytes?: number;
   /**
    * Maximum number of batches to read at a time from Raft's log on the disk, for a caller that
-   * needs only a few records. Nothing is read ahead then. Default: no limit.
+   * needs only a few records. Nothing is read ahead then. Default: 1 if `maxBytes` is 1, and
+   * otherwise no limit.
    */
   readonly maxBatches?: number | undefined;
   /**
@@ -119,7 +120,7 @@ export class Read {
 
   /** @param firstOffset that of the log, at present */
   constructor(options: ReadOptions, beginning: Beginning, firstOffset: number) {
-    const { from, maxBytes, maxBatches, signal } = options;
+    const { from, maxBytes, maxBatches = maxBytes === 1 ? 1 : undefined, signal } = options;
     this.options = options;
     this.unwanted = beginning;
     this.limits = {
