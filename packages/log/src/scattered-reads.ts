@@ -56,15 +56,18 @@ export async function readScattered(
 
 function runsOf(indexes: readonly number[], spanOf: (index: number) => Span): Run[] {
   const runs: Run[] = [];
-  for (const index of indexes) {
-    const { from, until } = spanOf(index);
-    const previous = runs.at(-1);
-    if (previous === undefined || from.position - previous.until > gapBytesMax) {
-      runs.push({ from, until, indexes: [index] });
-    } else {
-      previous.until = Math.max(previous.until, until);
-      previous.indexes.push(index);
+  for (let at = 0; at < indexes.length;) {
+    // Of consecutive batches, only the first and the last need a look-up.
+    let end = at + 1;
+    while (indexes[end] === indexes[end - 1]! + 1) end += 1;
+    const { from, until } = spanOf(indexes[at]!);
+    let run = runs.at(-1);
+    if (run === undefined || from.position - run.until > gapBytesMax) {
+      run = { from, until, indexes: [] };
+      runs.push(run);
     }
+    run.until = Math.max(run.until, end - at > 1 ? spanOf(indexes[end - 1]!).until : until);
+    for (; at < end; at += 1) run.indexes.push(indexes[at]!);
   }
   return runs;
 }

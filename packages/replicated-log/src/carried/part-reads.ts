@@ -41,7 +41,9 @@ export async function readParts(
   const { owners } = carried.partList;
   const wanted: Index[][] = [];
   for (const { part, places } of requests) {
-    if (places === undefined && owners.unknownIn(part).length > 0) await learnOwners(part, components);
+    // Where most entries are the log's own, as in copies, it is faster to just read them all.
+    const hasForeign = places === undefined && owners.unknownIn(part).length > 2 * (part.end.index - part.base.index);
+    if (hasForeign) await learnOwners(part, components);
     wanted.push(places?.map(({ entry }) => entry) ?? owners.candidates(part, carried.ownerTag));
   }
   const entries = await groupLog.readEach(wanted.flat());
