@@ -1,4 +1,3 @@
-import { setImmediate } from 'node:timers/promises';
 import { loadFfi } from './ffi.js';
 
 /*
@@ -25,6 +24,8 @@ interface Turn {
   begins: Promise<void> | undefined;
 }
 
+/** Taken now, so that a test which fakes its timers later does not stop all reads. */
+const inNextTurn = setImmediate;
 const copyNothing: Copy = () => 0;
 /** Loaded for the first read, because most programs with this module make none. */
 let copy: Copy | undefined;
@@ -50,7 +51,7 @@ function turnAfter(previous: Turn): Turn {
   const turn: Turn = { bytes: 0, begins: undefined };
   turn.begins = (async () => {
     await previous.begins;
-    await setImmediate();
+    await new Promise((resolve) => inNextTurn(resolve));
     turn.begins = undefined;
   })();
   return turn;
