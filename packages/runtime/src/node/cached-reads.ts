@@ -9,7 +9,7 @@ import { loadFfi } from './ffi.js';
 /** From `linux/fs.h`. */
 const noWait = 8;
 /** A larger read is worth a thread, which copies while the event loop does other work. */
-const readBytesMax = 256 * 1024;
+const readBytesMax = 64 * 1024;
 /** After this much, reads wait for the next turn, so that a long scan lets other work run. */
 const turnBytesMax = 1024 * 1024;
 /** A smaller read counts as this much. */
