@@ -16,12 +16,14 @@ async function* cut(
   offset: number,
   count: number,
 ): AsyncGenerator<Slice, void, undefined> {
-  let left = count;
+  let [next, left] = [offset, count];
   for await (const slice of slices) {
     const kept: Buffer[] = [];
     let isCut = false;
     for (const batch of batches(slice.bytes, { isChecked: true, batchBytesMax: batchBytesMaxLargest })) {
-      const first = Math.max(offset, baseOffsetOf(batch));
+      const first = Math.max(next, baseOffsetOf(batch));
+      // A read that changes its source may get records again. Clients skip them, too.
+      next = Math.max(next, nextOffsetOf(batch));
       const taken = isBlank(batch) ? 0 : Math.min(left, nextOffsetOf(batch) - first);
       kept.push(taken > 0 ? batchWithin(batch, first, first + taken) : batch);
       isCut ||= kept.at(-1) !== batch;

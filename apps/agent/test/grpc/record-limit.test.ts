@@ -23,6 +23,14 @@ async function* slices(): AsyncGenerator<Slice> {
   }
 }
 
+test('records that a batch repeats do not count', async () => {
+  async function* overlapping(): AsyncGenerator<Slice> {
+    for (const count of [2, 5]) yield { bytes: batchAt(0, count), nextOffset: count, endOffset: 5 };
+  }
+  const request = { from: { $case: 'offset', value: 0n }, recordsMax: 4 } as const;
+  expect((await Array.fromAsync(limitedSlices(request, overlapping()))).at(-1)!.nextOffset).toBe(4);
+});
+
 test.each([
   [1, 1, [1], 2],
   [2, 2, [2, 3], 4],
