@@ -73,7 +73,11 @@ export class Runner {
     await this.#warmUp(sides, this.#settings.warmUpMs * (row.warmUpFactor ?? 1));
     for (let round = 0; round < rounds; round += 1) {
       for (const side of sides) {
-        await this.#attempt(side.outcome, async () => side.outcome.slices.push(await this.#slice(side)));
+        await this.#attempt(side.outcome, async () => {
+          const figure = await this.#slice(side);
+          if (!(figure > 0 && Number.isFinite(figure))) throw new Error(`expected a positive figure, found ${figure}`);
+          side.outcome.slices.push(figure);
+        });
       }
     }
     for (const { outcome, lastSteps } of sides) {
@@ -140,7 +144,6 @@ export class Runner {
 
   async #slice({ measure, cluster }: ReadySide, sliceMs = this.#settings.sliceMs): Promise<number> {
     const figure = await within(sliceMs + overrunMsMax, 'a slice', measure.slice(sliceMs));
-    if (!(figure > 0 && Number.isFinite(figure))) throw new Error(`expected a positive figure, found ${figure}`);
     // The next side must not pay for pages that this one has left unwritten.
     await runTool(['sync', '--file-system', cluster.dir]);
     return figure;

@@ -12,6 +12,9 @@ const byJava: Pipeline = (checkout) => ({ ...systemOf('baselineByKafka', checkou
 const kafka: Pipeline = () => ({ ...systemOf('kafka', undefined), title: 'Kafka, Java' });
 const shared = { target: { speed: 1, of: 'baseline' }, warmUpFactor: 10, peer: on(kafka, awaitEach) } as const;
 
+/** The clients stop between slices, and only the records that arrive within one count. */
+const sliceMsMin = 1000;
+
 export const clientRows: readonly Row[] = [
   {
     name: 'clients/sdk',
@@ -33,7 +36,7 @@ async function awaitEach(client: Client<Delivery>, { scaled, once }: Context): P
   return {
     unit: '/s',
     async slice(ms) {
-      const { recordsPerSecond } = await client.load(fullSpeed, ms);
+      const { recordsPerSecond } = await client.load(fullSpeed, Math.max(ms, sliceMsMin));
       await client.drain!();
       return recordsPerSecond;
     },
