@@ -19,9 +19,7 @@ import {
 } from './kafka-protocol.js';
 
 /** The first member of an empty group waits this long, in ms, for others that start with it. */
-const aloneDelayMs = 10;
-/** The same once there is another. A later member must wait for the others' next heartbeats. */
-const togetherDelayMs = 250;
+const initialDelayMs = 250;
 /** After the restart of a leader, its topics are checked at most this often, in ms. */
 const topicsCheckMs = 1000;
 
@@ -70,7 +68,7 @@ export class ClassicMembers {
   #isLeaderWatching: boolean;
   #phaseBeganMs: number;
   /** The joins are not complete before this time. */
-  #firstJoinMs = Number.NEGATIVE_INFINITY;
+  #gatheredMs = Number.NEGATIVE_INFINITY;
   #topicsCheckedMs = Number.NEGATIVE_INFINITY;
   #replies: Reply[] = [];
   #isChanged = false;
@@ -232,11 +230,6 @@ export class ClassicMembers {
     if (!isFullyShared(this.roster, this.#topics)) this.#rebalance(nowMs);
   }
 
-  /** Until when a group that was empty collects joins. */
-  get #gatheredMs(): number {
-    return this.#firstJoinMs + (this.#members.size + this.#offers.size > 1 ? togetherDelayMs : aloneDelayMs);
-  }
-
   /** The member that sends a join; `undefined` for a new one. */
   #joiner(request: JoinRequest): Member | undefined {
     const { memberId } = request;
@@ -301,7 +294,7 @@ export class ClassicMembers {
 
   #rebalance(nowMs: number): void {
     if (this.#phase === 'joining') return;
-    if (this.#phase === 'empty') this.#firstJoinMs = nowMs;
+    if (this.#phase === 'empty') this.#gatheredMs = nowMs + initialDelayMs;
     this.interrupt(nowMs);
     this.#enter('joining', nowMs);
   }

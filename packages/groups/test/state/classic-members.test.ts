@@ -79,13 +79,6 @@ class TestMembers {
 const protocols = (...names: string[]) => ({ protocols: names.map((name) => ({ name, metadata: '' })) });
 
 describe('a rebalance', () => {
-  it('lets a member that starts alone wait only 10 ms for others', () => {
-    const group = new TestMembers();
-    expect([group.join('a'), group.machine.dueMs]).toEqual([undefined, 10]);
-    group.pass(10);
-    expect(group.machine.roster).toMatchObject({ phase: 'assigning', generation: 1 });
-  });
-
   it('gathers the first members, and tells only the leader about them', () => {
     const group = new TestMembers();
     expect([group.join('a'), group.join('b'), group.machine.dueMs]).toEqual([undefined, undefined, 250]);
