@@ -107,8 +107,8 @@ export const benchmarks = {
     builds: ['prepare'],
   },
   schedules: {
-    measures: 'the delivery of many scheduled records, compared with delayed jobs of BullMQ',
-    minutes: 11,
+    measures: 'scheduled records compared with delayed jobs of BullMQ, on one node and on three',
+    minutes: 12,
     main: 'harness/bench/schedules/main.ts',
     builds: ['prepare'],
   },

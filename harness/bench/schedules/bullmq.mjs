@@ -17,9 +17,12 @@ await serveSchedules({
       return { jobId, timestamp, delay: dueMs - timestamp };
     };
     return {
+      schedule: (id, dueMs) => queue.add('job', value, optionsOf(id, dueMs)),
+      cancel: (id) => queue.remove(id),
       scheduleAll: (entries) =>
         queue.addBulk(entries.map(({ id, dueMs }) => ({ name: 'job', data: value, opts: optionsOf(id, dueMs) }))),
       work: (handle) => startWorker(name, ({ id, timestamp, opts }) => handle(id, timestamp + opts.delay)),
+      isEmpty: async () => (await queue.getDelayedCount()) === 0,
       remove: () => connection.flushall(),
     };
   },

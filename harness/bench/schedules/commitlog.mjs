@@ -11,8 +11,11 @@ await serveSchedules({
     const log = client.log(name);
     const schedule = (id, dueMs) => log.schedule(value, { id, at: new Date(dueMs) });
     return {
+      schedule,
+      cancel: (id) => log.cancel(id),
       scheduleAll: (entries) => Promise.all(entries.map(({ id, dueMs }) => schedule(id, dueMs))),
       work: (handle) => startWorker(name, name, handle),
+      isEmpty: async () => (await Array.fromAsync(log.schedules())).length === 0,
       async remove() {
         await client.logs.delete(name);
         await client.logs.purge(name);

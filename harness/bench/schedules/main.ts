@@ -1,12 +1,13 @@
 /**
- * Compares the delivery of many scheduled records with that of BullMQ's delayed jobs.
- * docs/benchmarks.md describes the method.
+ * Compares scheduled records with the delayed jobs of BullMQ. docs/benchmarks.md describes the
+ * method.
  *
- *     pnpm bench schedules [--systems oneNode,threeNodes,bullmq] [--burst N] [--pending N]
- *                          [--seconds N] [--crons N] [--json]
+ *     pnpm bench schedules [--systems oneNode,threeNodes,bullmq] [--rounds N] [--burst N]
+ *                          [--pending N] [--seconds N] [--crons N] [--json]
  *
- * With --json the last line of standard output has an object for each system: `{ "burstMs",
- * "lateP50Ms", "lateP99Ms", "lateMaxMs", "bytesPerEntry", "takeoverMs", "cronsMs" }`.
+ * With --json the last line of standard output has an object for each system: `{
+ * "schedulesPerSecond", "cancelsPerSecond", "burstMs", "lateP50Ms", "lateP99Ms", "lateMaxMs",
+ * "bytesPerEntry", "takeoverMs", "cronsMs" }`. The rates are medians, with 64 calls in flight.
  * `burstMs` is the time until handlers have got --burst entries that are due at once. The lateness
  * at the handler and the memory are those of --pending entries, of which 1,000 are due in each of
  * --seconds. `takeoverMs`, only of three nodes, is the time from the election after a SIGKILL until
@@ -17,7 +18,7 @@ import { readFile, rm } from 'node:fs/promises';
 import { logV1 } from '@commitlog/api';
 import { integer, readFlags, someOf } from '../../../scripts/kit/flags.js';
 import { printResult, stepPrinter } from '../../../scripts/kit/output.js';
-import { sum } from '../../../scripts/kit/statistics.js';
+import { median, sum } from '../../../scripts/kit/statistics.js';
 import { exitOnInterrupt } from '../../cluster/interrupt.js';
 import { ProcessCluster } from '../../cluster/process-cluster.js';
 import { installedSdk } from '../../cluster/sdk.js';
@@ -33,6 +34,11 @@ interface System {
   readonly driver: Driver;
   /** What all servers hold, without garbage. */
   readonly memoryBytes: () => Promise<number>;
+}
+
+interface Rates {
+  readonly schedulesPerSecond: number;
+  readonly cancelsPerSecond: number;
 }
 
 const commandMsMax = 900_000;
@@ -51,6 +57,7 @@ const memoryProbe = `
 
 const flags = readFlags('pnpm bench schedules', {
   systems: someOf(names),
+  rounds: integer({ min: 1, max: 100, default: 5 }),
   burst: integer({ min: 1000, max: 1e6, default: 100_000 }),
   pending: integer({ min: 100_000, max: 2e6, default: 1_000_000 }),
   seconds: integer({ min: 1, max: 60, default: 50 }),
@@ -62,10 +69,21 @@ const systems: System[] = [];
 for (const name of flags.systems ?? names)
   systems.push(await (name === 'bullmq' ? launchBullmq() : launchCommitlog(name)));
 
+const rounds = new Map<System, Rates[]>(systems.map((system) => [system, []]));
+for (let round = 0; round <= flags.rounds; round += 1) {
+  for (const system of systems) {
+    const rates = await ask<Rates>(system, 'calls');
+    // The first round warms the processes up.
+    if (round > 0) rounds.get(system)!.push(rates);
+  }
+}
 const results: Record<string, object> = {};
 for (const system of systems) {
+  const medianOf = (name: keyof Rates): number => median(rounds.get(system)!.map((rates) => rates[name]));
   await ask(system, `calibrate ${flags.burst}`);
   results[system.name] = {
+    schedulesPerSecond: medianOf('schedulesPerSecond'),
+    cancelsPerSecond: medianOf('cancelsPerSecond'),
     burstMs: (await ask<{ allHandledMs: number }>(system, `burst ${flags.burst}`)).allHandledMs,
     ...(await measurePending(system)),
     cronsMs: (await ask<{ allHandledMs: number[] }>(system, `crons ${flags.crons}`)).allHandledMs,

@@ -1,7 +1,8 @@
 /**
  * The loads and their timing, which are the same for both systems. A system has `open(name)`, which
- * returns a queue with `scheduleAll(entries)`, `work(handle)` and `remove()`, and
- * `startCrons(count, cron, handle)`. A handler gets the id and the due time.
+ * returns a queue with `schedule(id, dueMs)`, `cancel(id)`, `scheduleAll(entries)`, `work(handle)`,
+ * `isEmpty()` and `remove()`, and `startCrons(count, cron, handle)`. A handler gets the id and the
+ * due time.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { serve } from '../workers/workload.mjs';
@@ -9,12 +10,15 @@ import { serve } from '../workers/workload.mjs';
 /** 200 bytes as JSON. */
 export const value = { text: 'x'.repeat(189) };
 export const handlers = 200;
+const inFlight = 64;
+const sliceMs = 2000;
 const bulkEntries = 1000;
 const cronEverySeconds = 15;
 const cronTicks = 3;
 const dayMs = 86_400_000;
 
 export async function serveSchedules(system) {
+  let slices = 0;
   /** Entries per ms. A fill must end before its first entry is due. */
   let bulkRate;
   let steady;
@@ -28,6 +32,23 @@ export async function serveSchedules(system) {
   };
 
   await serve({
+    async calls() {
+      slices += 1;
+      const queue = await system.open(`calls-${slices}`);
+      const endMs = performance.now() + sliceMs;
+      const scheduled = await callsPerSecond(
+        () => performance.now() < endMs,
+        (number) => queue.schedule(`id-${number}`, Date.now() + dayMs + ((number * 7919) % dayMs)),
+      );
+      const cancelled = await callsPerSecond(
+        (number) => number < scheduled.count,
+        (number) => queue.cancel(`id-${number}`),
+      );
+      if (!(await queue.isEmpty())) throw new Error('expected no entry after all were cancelled');
+      await queue.remove();
+      return { schedulesPerSecond: scheduled.rate, cancelsPerSecond: cancelled.rate };
+    },
+
     async calibrate(count) {
       const queue = await system.open('calibration');
       const beganMs = performance.now();
@@ -115,6 +136,17 @@ class Handled {
     while (this.#ids.size < count && this.#fault === undefined) await sleep(20);
     if (this.#fault !== undefined) throw new Error(this.#fault);
   }
+}
+
+async function callsPerSecond(goesOn, call) {
+  let count = 0;
+  const beganMs = performance.now();
+  await Promise.all(
+    Array.from({ length: inFlight }, async () => {
+      while (goesOn(count)) await call(count++);
+    }),
+  );
+  return { count, rate: Math.round((1000 * count) / (performance.now() - beganMs)) };
 }
 
 async function scheduleShuffled(queue, count, dueMsOf) {
