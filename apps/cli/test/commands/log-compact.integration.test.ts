@@ -44,7 +44,11 @@ it('gets one key, and tells a missing key from an exhausted budget', async () =>
   expect(await run('get --log people bob')).toMatchObject({ status: 0, out: '3\n' });
   expect(lastLine((await run('get --log people --base64 Ym9i --json')).out)).toMatchObject({ offset: 2, value: '3' });
   expect(await run('get --log people ada')).toMatchObject({ status: 1, out: '' });
-  expect(await run('get --log people eve --max-bytes 1B')).toMatchObject({ status: 4, out: '' });
+  // A compacted log has an index, which needs no budget for a missing key.
+  await run('log create scanned');
+  await run('produce --log scanned --format ndjson', people);
+  await run('produce --log scanned --key ada --tombstone');
+  expect(await run('get --log scanned eve --max-bytes 1B')).toMatchObject({ status: 4, out: '' });
   expect((await fetch(`${node.url()}/values/people?key=ada`)).headers.get('record-missing')).toBe('true');
 });
 
