@@ -75,7 +75,9 @@ export class ReplayMembers {
     replay.hear(this.#with.room.admit(replay, { ...report, ...changes, from: 'start' }), nowMs);
     for (const { log } of own) {
       for (const [letters, end] of Object.entries(group.cursors.get(log)?.replayEnds ?? {})) {
-        if ((replay.cursors.get(letters)?.cursor ?? 0) >= end) group.setReplayEnd(log, letters, undefined);
+        const { cursor = 0, kept } = replay.cursors.get(letters) ?? {};
+        // After a reset, the cursor passes a letter whose handler still runs. Its lane stays busy.
+        if (cursor >= end && kept === undefined) group.setReplayEnd(log, letters, undefined);
       }
     }
     return replay;

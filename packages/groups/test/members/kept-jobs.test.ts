@@ -77,3 +77,20 @@ test.each([
   await next.sync();
   expect(next.logs).toEqual(['orders/0']);
 });
+
+test('keeps the lane of a running letter busy after its replay has ended', async () => {
+  const { groups, end } = await keeping({ isInReplay: true });
+  const next = groups.member(byKey);
+  await next.sync();
+  const held = (await next.sync()).logs.map(({ logId, epoch, replay }) =>
+    groupsV1.HeldLog.fromPartial({ logId, epoch, cursor: replay && 9n }),
+  );
+  expect(held).toHaveLength(2);
+  const busyLanes = async () => {
+    const { logs } = await groups.ask({ ...next.request, held });
+    return logs.find(({ replay }) => replay === undefined)!.jobs?.busyLanes;
+  };
+  expect([await busyLanes(), await busyLanes()]).toEqual([[7n], [7n]]);
+  await end('handled');
+  expect(await busyLanes()).toBeUndefined();
+});
