@@ -10,8 +10,8 @@ export interface LogLocatorComponents {
   /** The servers of the cluster. */
   readonly cluster: Pick<Directory, 'connected' | 'setClusterServers'>;
   readonly clock: Clock;
-  /** Its delay of 0 lasts only until the end of the turn. That of `clock` takes a millisecond. */
-  readonly backgroundClock: Clock;
+  /** Runs a function after the current turn, including its promises. */
+  readonly defer: (work: () => void) => void;
 }
 
 /** A log that is looked for. */
@@ -151,9 +151,9 @@ export class LogLocator {
 
   /** A lone lookup waits only for the end of the turn. Slow servers get fewer, larger lookups. */
   #askSoon(): void {
-    const { clock, backgroundClock } = this.#with;
+    const { clock, defer } = this.#with;
     const slowMs = this.#answerTime.meanMs / 2;
-    if (this.#unanswered === 0 && slowMs < gatherMs) backgroundClock.after(0, () => this.#askAll());
+    if (this.#unanswered === 0 && slowMs < gatherMs) defer(() => this.#askAll());
     else clock.after(Math.max(gatherMs, slowMs), () => this.#askAll());
   }
 
