@@ -625,6 +625,30 @@ describe('a schedule', () => {
     expect([await pending('shared'), await pending('own')]).toEqual([['kept'], ['kept']]);
   });
 
+  it('keeps a cron for admin while an open transaction holds it back', async () => {
+    const { broker } = founder.node;
+    const log = (await find('shared..schedule'))!;
+    const deadlineMs = Date.now() + 60_000;
+    const transaction = { id: 'holder', producerId: 2 ** 51, epoch: 0, number: 1, subject: 'root', deadlineMs };
+    const mark = (kind: 'begin' | 'abort') => broker.mark(log, { ...transaction, kind }, caller.signal);
+    const session = broker.session({ ...caller, principal: { kind: 'client', subject: 'root' }, deadlineMs });
+    onTestFinished(() => session.close());
+    await mark('begin');
+    const tombstone = {
+      key: Buffer.from('other'),
+      value: Buffer.alloc(0),
+      headers: [{ key: nullHeader, value: Buffer.alloc(0) }],
+    };
+    const cancel = encodeBatch([tombstone], { producerId: transaction.producerId, producerEpoch: 0, baseSequence: 0 });
+    await session.append({ log: log.name }, cancel, { registersProducer: true, isTransactional: true });
+    await changes.HTTP(targetOf('shared'), { id: 'held', timing: yearly });
+
+    expect(await change('HTTP', teamOn('shared', founder), { id: 'held' })).toBe('PERMISSION_DENIED');
+    await mark('abort');
+    await vi.waitFor(async () => expect(await pending('shared')).toEqual(['kept', 'held']), 10_000);
+    await changes.HTTP(targetOf('shared'), { id: 'held' });
+  });
+
   describe.each(Object.entries(denied))('of %s, where the policy allows %s', (log) => {
     const name = `${log}..schedule`;
 

@@ -19,7 +19,7 @@ function given(answer: (log: string, server: string | undefined) => Location | P
   const waiting: { readonly server: string | undefined; readonly elect: (term: bigint) => void }[] = [];
   const locator = new LogLocator({
     clock,
-    defer: (work) => void clock.after(0, work),
+    defer: (work: () => void) => void clock.after(0, work),
     cluster: {
       connected: new Set(['n1:1', 'n2:1']),
       setClusterServers: (addresses: readonly string[]) => {

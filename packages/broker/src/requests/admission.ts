@@ -20,7 +20,7 @@ export interface AdmissionComponents extends EventSources, MisplacedKeysComponen
   readonly placements: Pick<PlacementChecks, 'noteWrite'>;
   readonly logs: Logs;
   readonly router: LogRouter;
-  readonly scheduleAdmission: Pick<ScheduleAdmission, 'refusalOf'>;
+  readonly scheduleAdmission: Pick<ScheduleAdmission, 'admit'>;
   readonly uses: Pick<StreamUses, 'use'>;
 }
 
@@ -115,7 +115,7 @@ export class Admission {
     const { uses, placements, scheduleAdmission } = this.#with;
     if (log.scheduleOf !== undefined) {
       if (scheduleTerms?.isScheduler === false) requireContentType(scheduleTerms.rules, batch);
-      return append(scheduleAdmission.refusalOf(log, recordsOf(batch), scheduleTerms));
+      return scheduleAdmission.admit(log, recordsOf(batch), scheduleTerms, append);
     }
     // A request has named its type, and its body was parsed to cut it into records.
     if (!isRequest) requireContentType(log, batch);

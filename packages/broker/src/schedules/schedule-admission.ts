@@ -10,6 +10,7 @@ import { Permissions } from '../calls/permissions.js';
 import type { Appender, Logs } from '../routing/routes.js';
 import { findTarget } from '../routing/schedule-targets.js';
 import type { ClosedTargets } from './closed-targets.js';
+import type { RecentCrons } from './recent-crons.js';
 import { schedulerSubject } from './scheduler-logs.js';
 import type { Schedulers } from './schedulers.js';
 
@@ -38,6 +39,8 @@ interface Refusal {
   readonly code: ApiErrorCode;
   readonly message: string;
 }
+
+type Rules = (record: RecordView) => Refusal | undefined;
 
 /** Lets a client append only such records to a schedule log as it could append to the target. */
 export class ScheduleAdmission {
@@ -79,34 +82,34 @@ export class ScheduleAdmission {
   }
 
   /**
-   * The error names the first record that is refused, and how many follow it with the same cause.
-   * So a client can send the others again.
+   * Checks the records of a batch, and passes it on before it returns.
    *
    * @param terms absent for a value without a key and headers
+   * @param append gets the error for the batch, unless that is a retry of a stored one
    */
-  refusalOf(log: CatalogLog, records: Iterable<RecordView>, terms: ScheduleTerms | undefined): ApiError | undefined {
-    if (terms === undefined) return new ApiError('INVALID_REQUEST', `"${log.name}" takes only records with headers`);
-    if (terms.isScheduler) return undefined;
-    const scheduler = this.#with.schedulers.of(log);
-    if (scheduler === undefined)
-      return new ApiError('NO_LEADER', `this node does not run "${log.name}" yet: try again`);
-    const refusalOf = this.#rulesFor(scheduler, terms);
-    let [first, count] = [0, 0];
-    let refusal: Refusal | undefined;
-    for (const record of records) {
-      const found = refusalOf(record);
-      if (refusal !== undefined && found?.message !== refusal.message) break;
-      refusal = found;
-      if (found === undefined) first += 1;
-      else count += 1;
-    }
-    return (
-      refusal &&
-      new ApiError(refusal.code, refusal.message, { metadata: { field: 'batch', problem: 'records', first, count } })
-    );
+  admit<Result>(
+    log: CatalogLog,
+    records: Iterable<RecordView>,
+    terms: ScheduleTerms | undefined,
+    append: (refusalIfNew: ApiError | undefined) => Promise<Result>,
+  ): Promise<Result> {
+    if (terms === undefined)
+      return append(new ApiError('INVALID_REQUEST', `"${log.name}" takes only records with headers`));
+    if (terms.isScheduler) return append(undefined);
+    const running = this.#with.schedulers.of(log);
+    if (running === undefined)
+      return append(new ApiError('NO_LEADER', `this node does not run "${log.name}" yet: try again`));
+    const newCrons = new Set<string>();
+    const refusal = firstRefusalIn(records, this.#rulesFor(running, terms, newCrons));
+    return refusal === undefined ? running.crons.during(newCrons, () => append(undefined)) : append(refusal);
   }
 
-  #rulesFor({ schedule }: Scheduler, terms: ClientTerms): (record: RecordView) => Refusal | undefined {
+  /** @param newCrons gets the ids of the crons that the records set */
+  #rulesFor(
+    { scheduler: { schedule }, crons }: { readonly scheduler: Scheduler; readonly crons: RecentCrons },
+    terms: ClientTerms,
+    newCrons: Set<string>,
+  ): Rules {
     const { schedulers, clock } = this.#with;
     const { name } = terms.rules;
     const nowMs = clock.wallMs();
@@ -120,8 +123,9 @@ export class ScheduleAdmission {
         return { code: 'INVALID_REQUEST', message: `cannot schedule a record in "${name}": ${error.message}` };
       }
       const known = schedule.get(change.id);
-      const isCron = (change.kind === 'set' && change.recurrence !== undefined) || known?.recurrence !== undefined;
-      if (isCron && !terms.mayChangeCrons) {
+      const setsCron = change.kind === 'set' && change.recurrence !== undefined;
+      if (setsCron) newCrons.add(change.id);
+      if (!terms.mayChangeCrons && (setsCron || known?.recurrence !== undefined || crons.has(change.id))) {
         const message = `setting, replacing or cancelling a cron needs the permission admin on log "${name}", because it runs on without its client`;
         return { code: 'PERMISSION_DENIED', message };
       }
@@ -133,4 +137,22 @@ export class ScheduleAdmission {
       return { code: 'RESOURCE_EXHAUSTED', message };
     };
   }
+}
+
+/**
+ * The error names the first record that is refused, and how many follow it with the same cause. So
+ * a client can send the others again.
+ */
+function firstRefusalIn(records: Iterable<RecordView>, refusalOf: Rules): ApiError | undefined {
+  let [first, count] = [0, 0];
+  let refusal: Refusal | undefined;
+  for (const record of records) {
+    const found = refusalOf(record);
+    if (refusal !== undefined && found?.message !== refusal.message) break;
+    refusal = found;
+    if (found === undefined) first += 1;
+    else count += 1;
+  }
+  const metadata = { field: 'batch', problem: 'records', first, count };
+  return refusal && new ApiError(refusal.code, refusal.message, { metadata });
 }

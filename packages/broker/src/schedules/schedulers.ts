@@ -6,6 +6,7 @@ import { type Clock, type Random, TaskLimit, type Timer, Wakeup } from '@commitl
 import { Scheduler, type ValueBudget } from '@commitlog/schedules';
 import type { Caller } from '../calls/call.js';
 import type { Logs } from '../routing/routes.js';
+import { RecentCrons } from './recent-crons.js';
 import { SchedulerLogs, type SchedulerSession, schedulerCaller } from './scheduler-logs.js';
 
 export interface SchedulersComponents {
@@ -41,6 +42,7 @@ interface Run {
   readonly stop: AbortController;
   /** Absent while it loads. */
   scheduler?: Scheduler;
+  crons?: RecentCrons;
   /** Why the previous one has ended, until this one is loaded. */
   failure: { readonly message: string; readonly sinceMs: number } | undefined;
   /** When a run that has ended is replaced, by the monotonic clock. */
@@ -112,8 +114,9 @@ export class Schedulers {
   }
 
   /** The scheduler of a log, if this node leads the log and has loaded it. */
-  of(log: CatalogLog): Scheduler | undefined {
-    return this.#update(log)?.scheduler;
+  of(log: CatalogLog): { readonly scheduler: Scheduler; readonly crons: RecentCrons } | undefined {
+    const { scheduler, crons } = this.#update(log) ?? {};
+    return scheduler && { scheduler, crons: crons! };
   }
 
   /** As {@link of}, but waits while it loads. @throws ApiError `NO_LEADER` */
@@ -200,8 +203,10 @@ export class Schedulers {
         signal,
       },
     );
+    const crons = new RecentCrons(replica, scheduler.schedule);
+    await crons.load(signal);
     signal.throwIfAborted();
-    Object.assign(run, { scheduler, failure: undefined });
+    Object.assign(run, { scheduler, crons, failure: undefined });
     this.#changes.ring();
     await scheduler.run();
   }
@@ -212,7 +217,12 @@ export class Schedulers {
     run.stop.abort(new ApiError('NO_LEADER', `"${run.log.name}" is loaded again: try again`));
     const message = `it cannot read "${run.log.name}": ${(error as Error).message}`;
     const failure = { message, sinceMs: run.failure?.sinceMs ?? clock.monotonicMs() };
-    Object.assign(run, { scheduler: undefined, failure, againMs: clock.monotonicMs() + againAfterMs });
+    Object.assign(run, {
+      scheduler: undefined,
+      crons: undefined,
+      failure,
+      againMs: clock.monotonicMs() + againAfterMs,
+    });
     this.#checkAfter(againAfterMs);
   }
 

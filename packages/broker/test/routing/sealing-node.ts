@@ -74,7 +74,7 @@ export async function servicesOfLeader(nodes: LogNodes, log: CatalogLog, store: 
     router,
     uses: { use() {} },
     placements: { noteWrite: () => undefined },
-    scheduleAdmission: { refusalOf: () => undefined },
+    scheduleAdmission: { admit: (_log, _records, _terms, append) => append(undefined) },
   });
   const scheduler = new AppendScheduler({ ...parts, router });
   const requests = new LogRequests({ ...parts, router, admission, scheduler } as never);
