@@ -12,11 +12,17 @@ export async function backups(world: World): Promise<Part> {
   const { model, operator } = world;
   const logs = [model.orders, model.customers];
   const client = await world.connect();
+  let runs = 0;
+  // A run that removes old points must have every log, or it may remove the last copy of one. So
+  // only the other runs overlap with a deletion.
+  let pruning: Promise<boolean> | undefined;
   const backUp = async (): Promise<boolean> => {
     const promises = logs.map((log) => log.beginBackup());
-    // A restore that must be repeated after a fault can take longer, and needs its last copy.
-    const isRestoring = logs.some(({ absence }) => absence.wasSince(performance.now()));
-    const hasSucceeded = await operator.command(['backup', place, ...(isRestoring ? [] : ['--keep-within', '1min'])]);
+    runs += 1;
+    const prunes = runs % 2 === 0 && !logs.some(({ absence }) => absence.wasSince(performance.now()));
+    const run = operator.command(['backup', place, ...(prunes ? ['--keep-within', '1min'] : [])]);
+    if (prunes) pruning = run;
+    const hasSucceeded = await run;
     if (hasSucceeded) for (const keep of promises) keep();
     return hasSucceeded;
   };
@@ -25,7 +31,11 @@ export async function backups(world: World): Promise<Part> {
   const restoreOf = (log: PromisedLog): Action => ({
     name: `purge and restore ${log.name}`,
     everyMs: 70_000,
-    run: (random) => log.turns.take(() => log.absence.during(() => purgeAndRestore(world, client, log, random))),
+    run: (random) =>
+      log.turns.take(async () => {
+        await pruning;
+        await log.absence.during(() => purgeAndRestore(world, client, log, random));
+      }),
   });
   return { actions: [{ name: 'backup', everyMs: 10_000, run: backUp }, ...logs.map(restoreOf)] };
 }
