@@ -31,6 +31,8 @@ export interface ScanOptions {
   readonly checkBodies: boolean;
   /** How to read. Default: {@link readRange}. */
   readonly read?: typeof readRange;
+  /** Ends the scan before a batch with a valid header at `at`, without reading its body. */
+  readonly stopsBefore?: (bytes: Buffer, at: number) => boolean;
   /**
    * Called for each valid batch, at `at` in `bytes` and at `position` in the file. Returns `'stop'`
    * to end the scan before that batch.
@@ -43,7 +45,7 @@ export interface ScanOptions {
  * {@link walk}.
  */
 export async function scan(file: OpenFile, from: ScanPoint, options: ScanOptions): Promise<ScanEnd> {
-  const { until, checkBodies, visit, windowBytes = defaultWindowBytes, read = readRange } = options;
+  const { until, checkBodies, stopsBefore, visit, windowBytes = defaultWindowBytes, read = readRange } = options;
   let { position, previous } = from;
   let wanted = windowBytes;
   while (position < until) {
@@ -52,6 +54,7 @@ export async function scan(file: OpenFile, from: ScanPoint, options: ScanOptions
     const walked: WalkEnd = walk(bytes, previous, {
       segmentRest: until - start,
       checkBodies,
+      stopsBefore: stopsBefore && ((at) => stopsBefore(bytes, at)),
       visit: visit && ((at) => visit(bytes, at, start + at)),
     });
     position = start + walked.at;

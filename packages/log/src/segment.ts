@@ -20,8 +20,6 @@ import { type IndexEntry, SparseIndex, spacingBytesDefault } from './sparse-inde
 import { type SurveyedSegment, survey, wholeSegment } from './survey.js';
 import { type WalkEnd, walk } from './walk.js';
 
-/** Maximum size of the first read in the search for a batch. */
-const seekWindowBytes = 64 * 1024;
 /** Maximum size of one read, below the operating system's limit of 2^31 − 1. */
 const readBytesMax = 1 << 30;
 
@@ -305,12 +303,11 @@ export class Segment {
    */
   async readEach(indexes: readonly number[]): Promise<ReadonlyMap<number, Buffer>> {
     const sparse = await this.#loadIndex();
-    const spacingBytes = this.#home.settings?.indexSpacingBytes ?? spacingBytesDefault;
     const spanOf = (index: number): Span => {
-      const [floor, above = { index: this.end.index + 1, position: this.bytes }] = sparse.around(index);
+      const [floor, above = this.#entryAtEnd] = sparse.around(index);
       // Only the last batch before an entry reaches beyond the spacing, and it may be large.
       const isLast = above.index === index + 1;
-      const until = isLast ? above.position : Math.min(above.position, floor.position + spacingBytes);
+      const until = isLast ? above.position : Math.min(above.position, floor.position + this.#spacingBytes);
       return { from: this.#pointOf(floor), until };
     };
     return await this.#withFile((file) => readScattered(file, indexes, spanOf));
@@ -358,8 +355,10 @@ export class Segment {
   async #walkTo(target: Target): Promise<ScanEnd> {
     const index = await this.#loadIndex();
     const start = lookUp(index, target);
-    // The batch usually ends before the next entry of the index.
-    const spanBytes = (index.positionAbove(start.index) ?? this.bytes) - start.position;
+    const [, above = this.#entryAtEnd] = index.around(start.index);
+    // The batch usually begins before the next entry of the index, and so within the spacing.
+    const lastStart =
+      above.index === start.index + 1 ? 0 : Math.min(above.position - start.position, this.#spacingBytes);
     const isTarget = (bytes: Buffer, at: number): boolean => {
       if ('index' in target) return indexOf(bytes, at) >= target.index;
       if ('offset' in target) return nextOffsetOf(bytes, at) > target.offset;
@@ -368,11 +367,20 @@ export class Segment {
     return await this.#withFile((file) =>
       scan(file, this.#pointOf(start), {
         until: this.bytes,
-        windowBytes: Math.max(headerBytes, Math.min(seekWindowBytes, spanBytes)),
+        windowBytes: lastStart + headerBytes,
         checkBodies: false,
-        visit: (bytes, at) => (isTarget(bytes, at) ? 'stop' : undefined),
+        stopsBefore: isTarget,
       }),
     );
+  }
+
+  get #spacingBytes(): number {
+    return this.#home.settings?.indexSpacingBytes ?? spacingBytesDefault;
+  }
+
+  /** Stands for the entry after the last one of the index. */
+  get #entryAtEnd(): Pick<IndexEntry, 'index' | 'position'> {
+    return { index: this.end.index + 1, position: this.bytes };
   }
 
   /** An index entry does not contain the previous term. That of the segment is a lower bound. */

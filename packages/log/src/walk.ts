@@ -8,6 +8,8 @@ export interface WalkOptions {
   readonly segmentRest: number;
   /** Whether to verify bodies. Headers are always verified. */
   readonly checkBodies: boolean;
+  /** Ends the walk before a batch with a valid header at `at`, even if its body is cut off. */
+  readonly stopsBefore?: ((at: number) => boolean) | undefined;
   /** Called for each valid batch, at `at`. Returns `'stop'` to end the walk before that batch. */
   readonly visit?: ((at: number) => 'stop' | undefined) | undefined;
 }
@@ -20,7 +22,7 @@ export interface WalkEnd {
   readonly previous: LogPosition;
   /**
    * `end`: all bytes were read. `cut`: the remaining bytes are the valid start of a batch. `stop`:
-   * the visitor ended the walk. `problem`: the next batch is invalid.
+   * the caller ended the walk. `problem`: the next batch is invalid.
    */
   readonly why: 'end' | 'cut' | 'stop' | 'problem';
   /** For `problem`: what was expected and what was found. */
@@ -43,6 +45,7 @@ export function walk(bytes: Buffer, previous: LogPosition, options: WalkOptions)
     const isWhole = bytes.length - at >= lengthOf(bytes, at);
     const problem = batchProblem(bytes, at, isWhole, options) ?? sequenceProblem(before, bytes, at);
     if (problem !== undefined) return { at, previous: before, why: 'problem', problem };
+    if (options.stopsBefore?.(at)) return { at, previous: before, why: 'stop' };
     if (!isWhole) return { at, previous: before, why: 'cut' };
     if (options.visit?.(at) === 'stop') return { at, previous: before, why: 'stop' };
     before = positionAfter(bytes, at);

@@ -1,4 +1,5 @@
 import { openLog } from '@commitlog/log';
+import { headerBytes } from '@commitlog/record';
 import { expect, it } from 'vitest';
 import { appendBig, dir, valuesOf, World, words } from './world.js';
 
@@ -43,7 +44,7 @@ it('reads little more than one batch with a dense index, also after a restart', 
     await appendBig(log, first, first + 99);
     readBytes = 0;
     const { bytes } = await log.read({ from: { index: 50 }, throughIndex: 50 });
-    expect(readBytes).toBe(2 * bytes.length);
+    expect(readBytes).toBe(headerBytes + bytes.length);
     await log.close();
   }
 });

@@ -133,6 +133,18 @@ it('reads only a short part of a log that grew after it was opened empty', async
   expect(readBytes).toBeLessThan(100_000);
 });
 
+it('reads a large batch only once to find and return it', async () => {
+  const world = new World();
+  const log = await world.open({ segmentBytes: 1 << 24 });
+  for (let count = 0; count < 5; count += 1) await log.append(batchOf('x'.repeat(200_000)));
+  let readBytes = 0;
+  world.disk.onOperation = ({ method, bytes = 0 }) => {
+    if (method === 'read') readBytes += bytes;
+  };
+  const { bytes } = await log.read({ from: { offset: 2 }, maxBytes: 1 });
+  expect(readBytes - bytes.length).toBeLessThan(1000);
+});
+
 it('reuses the saved index of a segment that was sealed in a log opened empty', async () => {
   const world = new World();
   await (await world.open()).close();
