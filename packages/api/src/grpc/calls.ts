@@ -13,6 +13,9 @@ import type { Security } from './security.js';
 import type { ErrorTrailer } from './trailer.js';
 import type { Workload } from './workload.js';
 
+/** Shared, because a new error for each call would capture a stack. */
+const callIsOver = new ApiError('CANCELLED', 'the call is over');
+
 export interface CallsInit {
   readonly security: Security;
   readonly observers: readonly CallObserver[];
@@ -301,7 +304,7 @@ export class OpenCall implements Recheckable {
     clearTimeout(this.#firstMessage);
     this.#unlist();
     if (!this.#isHandled) this.#leave();
-    this.#abort.abort(error ?? new ApiError('CANCELLED', 'the call is over'));
+    this.#abort.abort(error ?? callIsOver);
     this.#observation?.end(code, error);
   }
 }
