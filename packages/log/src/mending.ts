@@ -80,7 +80,7 @@ class SegmentCopy {
     this.#home = home;
     this.#file = file;
     this.#segment = segment;
-    this.#index = new SparseIndex(segment.base);
+    this.#index = new SparseIndex(segment.base, home.settings?.indexSpacingBytes);
     this.#end = segment.base;
   }
 

@@ -25,6 +25,8 @@ export interface ScanEnd extends ScanPoint {
 export interface ScanOptions {
   /** Number of bytes to read at a time, at least a batch header. Default: 1 MiB. */
   readonly windowBytes?: number;
+  /** The same for the first read. Default: `windowBytes`. */
+  readonly firstBytes?: number;
   /** End of the segment's data in the file. */
   readonly until: number;
   /** Whether to verify bodies. Headers are always verified. */
@@ -47,7 +49,7 @@ export interface ScanOptions {
 export async function scan(file: OpenFile, from: ScanPoint, options: ScanOptions): Promise<ScanEnd> {
   const { until, checkBodies, stopsBefore, visit, windowBytes = defaultWindowBytes, read = readRange } = options;
   let { position, previous } = from;
-  let wanted = windowBytes;
+  let wanted = options.firstBytes ?? windowBytes;
   while (position < until) {
     const start = position;
     const bytes = await read(file, start, Math.min(wanted, until - start));

@@ -20,6 +20,8 @@ import { type IndexEntry, SparseIndex, spacingBytesDefault } from './sparse-inde
 import { type SurveyedSegment, survey, wholeSegment } from './survey.js';
 import { type WalkEnd, walk } from './walk.js';
 
+/** Size of the further reads in the search for a batch, if the first one has missed it. */
+const seekWindowBytes = 64 * 1024;
 /** Maximum size of one read, below the operating system's limit of 2^31 − 1. */
 const readBytesMax = 1 << 30;
 
@@ -367,7 +369,8 @@ export class Segment {
     return await this.#withFile((file) =>
       scan(file, this.#pointOf(start), {
         until: this.bytes,
-        windowBytes: lastStart + headerBytes,
+        firstBytes: lastStart + headerBytes,
+        windowBytes: seekWindowBytes,
         checkBodies: false,
         stopsBefore: isTarget,
       }),

@@ -145,6 +145,20 @@ it('reads a large batch only once to find and return it', async () => {
   expect(readBytes - bytes.length).toBeLessThan(1000);
 });
 
+it('needs few reads if a saved index is sparser than the setting', async () => {
+  const world = new World();
+  const first = await world.open({ segmentBytes: 1 << 16 });
+  for (let count = 0; count < 100; count += 1) await first.append(big(`b${count}`));
+  await first.close();
+  const log = await world.open({ segmentBytes: 1 << 16, indexSpacingBytes: 512 });
+  let reads = 0;
+  world.disk.onOperation = ({ method }) => {
+    if (method === 'read') reads += 1;
+  };
+  await log.read({ from: { index: 28 }, maxBytes: 1 });
+  expect(reads).toBeLessThan(15);
+});
+
 it('reuses the saved index of a segment that was sealed in a log opened empty', async () => {
   const world = new World();
   await (await world.open()).close();
