@@ -1,10 +1,19 @@
 import { headerTextOf, recordsFrom, scheduleHeaders } from '@commitlog/record';
 import type { ServedLog } from '@commitlog/replicated-log';
 
+export interface RecentCronsComponents {
+  readonly replica: Pick<ServedLog, 'read' | 'endOffset'> & {
+    readonly member: { readonly appliedIndex: number; readonly status: { readonly lastIndex: number } };
+  };
+  readonly schedule: { readonly nextOffset: number };
+}
+
 interface CronRecords {
   readonly ids: ReadonlySet<string>;
-  /** They are before this offset. Infinite while their append is in flight. */
-  endOffset: number;
+  /** If Raft has them, they are at or before this index. Infinite while their append runs. */
+  lastIndex: number;
+  /** They are before this offset. Absent until the replica has applied `lastIndex`. */
+  endOffset?: number;
 }
 
 /**
@@ -12,51 +21,66 @@ interface CronRecords {
  * transaction. A client without `admin` must not replace these either.
  */
 export class RecentCrons {
-  readonly #replica: Pick<ServedLog, 'read' | 'endOffset'>;
-  readonly #schedule: { readonly nextOffset: number };
+  readonly #with: RecentCronsComponents;
+  /** The oldest comes first. */
   readonly #recent: Set<CronRecords> = new Set();
+  /** Those of them without an `endOffset`. */
+  readonly #unplaced: Set<CronRecords> = new Set();
+  /** For each id, the last records that have it. */
+  readonly #byId: Map<string, CronRecords> = new Map();
 
-  constructor(replica: Pick<ServedLog, 'read' | 'endOffset'>, schedule: { readonly nextOffset: number }) {
-    this.#replica = replica;
-    this.#schedule = schedule;
+  /** @param former that of a failed scheduler of the same leader, whose appends may still run */
+  constructor(components: RecentCronsComponents, former?: RecentCrons) {
+    this.#with = components;
+    for (const records of former === undefined ? [] : former.#recent) this.#add(records);
   }
 
   /** Reads those that earlier leaders have admitted. */
   async load(signal: AbortSignal): Promise<void> {
-    const offset = this.#schedule.nextOffset;
-    if (offset >= this.#replica.endOffset) return;
-    for await (const { bytes, nextOffset } of this.#replica.read({ from: { offset }, uncommitted: true, signal })) {
+    const { replica, schedule } = this.#with;
+    const offset = schedule.nextOffset;
+    if (offset >= replica.endOffset) return;
+    for await (const { bytes, nextOffset } of replica.read({ from: { offset }, uncommitted: true, signal })) {
       const crons = recordsFrom(bytes, offset).filter(({ headers }) => headerTextOf(headers, scheduleHeaders.cron));
-      this.#add(new Set(crons.map(({ key }) => String(key))), nextOffset);
+      const ids = new Set(crons.map(({ key }) => String(key)));
+      if (ids.size > 0) this.#add({ ids, lastIndex: 0, endOffset: nextOffset });
     }
   }
 
   /** Notes the crons of a batch while it is appended, and until they are applied. */
   during<Result>(ids: ReadonlySet<string>, append: () => Promise<Result>): Promise<Result> {
-    const added = this.#add(ids, Number.POSITIVE_INFINITY);
-    if (added === undefined) return append();
+    if (ids.size === 0) return append();
+    this.#forgetApplied();
+    const records = { ids, lastIndex: Number.POSITIVE_INFINITY };
+    this.#add(records);
+    // An append can end before its batch is applied, and an aborted one even before the commit.
     return Promise.try(append).finally(() => {
-      added.endOffset = this.#replica.endOffset;
+      records.lastIndex = this.#with.replica.member.status.lastIndex;
     });
   }
 
   has(id: string): boolean {
     this.#forgetApplied();
-    return this.#recent.size > 0 && this.#recent.values().some(({ ids }) => ids.has(id));
+    return this.#byId.has(id);
   }
 
-  #add(ids: ReadonlySet<string>, endOffset: number): CronRecords | undefined {
-    if (ids.size === 0) return undefined;
-    this.#forgetApplied();
-    const added = { ids, endOffset };
-    this.#recent.add(added);
-    return added;
+  #add(records: CronRecords): void {
+    this.#recent.add(records);
+    if (records.endOffset === undefined) this.#unplaced.add(records);
+    for (const id of records.ids) this.#byId.set(id, records);
   }
 
   #forgetApplied(): void {
-    for (const each of this.#recent) {
-      if (each.endOffset > this.#schedule.nextOffset) return;
-      this.#recent.delete(each);
+    const { replica, schedule } = this.#with;
+    for (const records of this.#unplaced) {
+      if (records.lastIndex > replica.member.appliedIndex) break;
+      records.endOffset = replica.endOffset;
+      this.#unplaced.delete(records);
+    }
+    for (const records of this.#recent) {
+      if (records.endOffset === undefined || records.endOffset > schedule.nextOffset) return;
+      this.#recent.delete(records);
+      for (const id of records.ids) if (this.#byId.get(id) === records) this.#byId.delete(id);
     }
   }
 }

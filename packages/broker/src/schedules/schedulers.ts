@@ -42,7 +42,8 @@ interface Run {
   readonly stop: AbortController;
   /** Absent while it loads. */
   scheduler?: Scheduler;
-  crons?: RecentCrons;
+  /** Until it has loaded, those of the previous one under the same leadership. */
+  crons?: RecentCrons | undefined;
   /** Why the previous one has ended, until this one is loaded. */
   failure: { readonly message: string; readonly sinceMs: number } | undefined;
   /** When a run that has ended is replaced, by the monotonic clock. */
@@ -175,6 +176,7 @@ export class Schedulers {
       leadership: leadership!,
       stop: new AbortController(),
       failure: isSame ? known.failure : undefined,
+      crons: isSame ? known.crons : undefined,
     };
     // Each call to a partition listens.
     setMaxListeners(0, run.stop.signal);
@@ -203,7 +205,7 @@ export class Schedulers {
         signal,
       },
     );
-    const crons = new RecentCrons(replica, scheduler.schedule);
+    const crons = new RecentCrons({ replica, schedule: scheduler.schedule }, run.crons);
     await crons.load(signal);
     signal.throwIfAborted();
     Object.assign(run, { scheduler, crons, failure: undefined });
@@ -217,12 +219,7 @@ export class Schedulers {
     run.stop.abort(new ApiError('NO_LEADER', `"${run.log.name}" is loaded again: try again`));
     const message = `it cannot read "${run.log.name}": ${(error as Error).message}`;
     const failure = { message, sinceMs: run.failure?.sinceMs ?? clock.monotonicMs() };
-    Object.assign(run, {
-      scheduler: undefined,
-      crons: undefined,
-      failure,
-      againMs: clock.monotonicMs() + againAfterMs,
-    });
+    Object.assign(run, { scheduler: undefined, failure, againMs: clock.monotonicMs() + againAfterMs });
     this.#checkAfter(againAfterMs);
   }
 

@@ -1,5 +1,5 @@
 import { encodeBatch, scheduleHeaders, stampBatch } from '@commitlog/record';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { RecentCrons } from '../../src/schedules/recent-crons.js';
 import { caller } from '../test-broker.js';
 
@@ -13,9 +13,30 @@ it('reads the crons behind an open transaction, and forgets them once they are a
     if (uncommitted === true) yield { bytes, firstOffset: 5, nextOffset: 7 };
   };
   const schedule = { nextOffset: 5 };
-  const crons = new RecentCrons({ endOffset: 7, read }, schedule);
+  const crons = new RecentCrons({
+    replica: { endOffset: 7, read, member: { appliedIndex: 1, status: { lastIndex: 1 } } },
+    schedule,
+  });
   await crons.load(caller.signal);
   expect([crons.has('cron'), crons.has('single')]).toEqual([true, false]);
   schedule.nextOffset = 7;
+  expect(crons.has('cron')).toBe(false);
+});
+
+it.each([
+  ['is acknowledged', () => Promise.resolve()],
+  ['is aborted', () => Promise.reject(new Error('aborted'))],
+])('keeps a cron whose append %s before the leader has applied it, also across a reload', async (_, append) => {
+  const member = { appliedIndex: 1, status: { lastIndex: 2 } };
+  const replica = { endOffset: 5, member, read: vi.fn() };
+  const schedule = { nextOffset: 5 };
+  const former = new RecentCrons({ replica, schedule });
+  await former.during(new Set(['cron']), append).catch(() => {});
+  expect(former.has('cron')).toBe(true);
+  const crons = new RecentCrons({ replica, schedule }, former);
+  expect(crons.has('cron')).toBe(true);
+  [member.appliedIndex, replica.endOffset] = [2, 6];
+  expect(crons.has('cron')).toBe(true);
+  schedule.nextOffset = 6;
   expect(crons.has('cron')).toBe(false);
 });
