@@ -170,10 +170,16 @@ describe('a lookup', () => {
       value: 3,
       log: log.partitionOf(key).name,
     });
-    await expect(client.lookup('customers', key, { maxBytes: 1 })).rejects.toMatchObject({ code: 'LIMIT_REACHED' });
     await log.delete(key);
     expect(await client.lookup('customers', key)).toBeUndefined();
     expect(await statusOf('/values/customers?key=a+%2F%ff')).toBe(404);
+  });
+
+  // In a compacted log, the index may lead to the key before the budget is used.
+  it('ends at its budget in a log without an index', async () => {
+    await client.logs.create('visits');
+    for (const key of ['a', 'b', 'c']) await client.log('visits').append(bytes('1'), { key });
+    await expect(client.lookup('visits', 'a', { maxBytes: 1 })).rejects.toMatchObject({ code: 'LIMIT_REACHED' });
   });
 
   it('finds the newest record of a key that has returned to an earlier partition', async () => {
