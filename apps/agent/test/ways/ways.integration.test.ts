@@ -23,7 +23,7 @@ import {
   offsetFetchV8,
   produceV9,
 } from '@platformatic/kafka/apis';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Agent } from '../../src/index.js';
 import { sessionOn } from '../kafka/clients.js';
 import { type Change, changes, lists } from './schedule-ways.js';
@@ -816,9 +816,17 @@ describe('under a quota', () => {
   beforeAll(async () => {
     for (const quota of quotas) await asRoot().setQuota(quota);
     await until(() => cluster.agents.every(({ node }) => node.broker.rates.limitOf('read', 'app') !== undefined));
-    for (const agent of cluster.agents) if ((await roleOf(agent, 'small')) === 'no replica') far = agent;
     return () => Promise.all(quotas.map((quota) => asRoot().deleteQuota(quota)));
   });
+
+  // While a replica of the log moves, all four nodes have one.
+  beforeEach(() =>
+    until(async () => {
+      const roles = await Promise.all(cluster.agents.map((agent) => roleOf(agent, 'small')));
+      far = cluster.agents[roles.indexOf('no replica')]!;
+      return far !== undefined;
+    }),
+  );
 
   /** Makes each transfer wait. @returns the nodes that count bytes, and the kinds of the pauses */
   function overRate(pauseMs = 20) {
