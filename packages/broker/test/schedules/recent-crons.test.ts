@@ -28,7 +28,7 @@ it.each([
   ['is aborted', () => Promise.reject(new Error('aborted'))],
 ])('keeps a cron whose append %s before the leader has applied it, also across a reload', async (_, append) => {
   const member = { appliedIndex: 1, status: { lastIndex: 2 } };
-  const replica = { endOffset: 5, member, read: vi.fn() };
+  const replica = { endOffset: 5, member, read: vi.fn<() => never>() };
   const schedule = { nextOffset: 5 };
   const former = new RecentCrons({ replica, schedule });
   await former.during(new Set(['cron']), append).catch(() => {});
