@@ -56,6 +56,23 @@ it.each(['header', 'body'] as const)(
   },
 );
 
+it('indexes a mended segment as densely as the log was set to', async () => {
+  const world = new World();
+  const log = await world.open({ indexSpacingBytes: 512 });
+  await appendBig(log, 1, 9);
+  const whole = await batchesOf(log);
+  const { name, at } = world.placeOf(log, 2);
+  world.flip(name, at + 70);
+  const { damage } = await refused(log.read({ from: { index: 2 } }), 'damaged');
+  await log.mend(damage!.segmentId, from(whole));
+  let readBytes = 0;
+  world.disk.onOperation = ({ method, bytes = 0 }) => {
+    if (method === 'read') readBytes += bytes;
+  };
+  const { bytes } = await log.read({ from: { index: 3 }, throughIndex: 3 });
+  expect(readBytes).toBeLessThan(2 * bytes.length);
+});
+
 it('requests each hole, and accepts whole batches in pieces of any size', async () => {
   const { log, whole } = await damaged([1, 3]);
   const { segmentId } = (await refused(log.read({ from: 'start' }), 'damaged')).damage!;
