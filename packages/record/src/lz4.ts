@@ -13,6 +13,7 @@ export const lz4RatioMax = 255;
 
 const matchBytesMin = 4;
 const distanceMax = 0xffff;
+const distanceBytes = 2;
 /** The format requires that a block ends with this many literals. */
 const lastLiteralBytes = 5;
 /** It also requires that the last match begins at least this far from the end. */
@@ -20,10 +21,12 @@ const lastMatchFromEnd = 12;
 /** Each half of a token has four bits. With this value, more bytes of the length follow. */
 const lengthContinues = 15;
 /** Up to this length, a loop is faster than a call that copies. */
-const loopBytesMax = 64;
+const loopBytesMax = 128;
 /** Loops compare and copy this many bytes at a time. */
 const wordBytes = 4;
 
+/** After each 2^n positions without a match, the search takes longer steps. */
+const missesPerStepBits = 6;
 const hashBits = 12;
 /** The last position of four bytes, by their hash. One table serves all calls. */
 const positions = new Int32Array(2 ** hashBits);
@@ -34,11 +37,12 @@ const positions = new Int32Array(2 ** hashBits);
  * @returns the length of the block; `undefined` if it does not fit into `block`
  */
 export function compressBlock(plain: Buffer, block: Buffer): number | undefined {
-  const words = wordsOf(plain);
-  const writer = new SequenceWriter(plain, block);
-  const [startMax, endMax] = [plain.length - lastMatchFromEnd, plain.length - lastLiteralBytes];
+  const [words, blockWords] = [wordsOf(plain), wordsOf(block)];
+  const startMax = plain.length - lastMatchFromEnd;
+  const endMax = plain.length - lastLiteralBytes;
   positions.fill(-distanceMax - 1);
   let literalsAt = 0;
+  let to = 0;
   let misses = 0;
   for (let at = 0; at <= startMax;) {
     const word = words.getInt32(at, true);
@@ -46,9 +50,8 @@ export function compressBlock(plain: Buffer, block: Buffer): number | undefined 
     const distance = at - positions[hash]!;
     positions[hash] = at;
     if (distance > distanceMax || words.getInt32(at - distance, true) !== word) {
-      // Longer steps in data without repetitions.
       misses += 1;
-      at += 1 + (misses >> 6);
+      at += 1 + (misses >> missesPerStepBits);
       continue;
     }
     let end = at + matchBytesMin;
@@ -56,46 +59,34 @@ export function compressBlock(plain: Buffer, block: Buffer): number | undefined 
       end += wordBytes;
     while (end < endMax && plain[end] === plain[end - distance]) end += 1;
     while (at > literalsAt && at > distance && plain[at - 1] === plain[at - 1 - distance]) at -= 1;
-    writer.write(literalsAt, at, end - at, distance);
-    if (writer.at > block.length) return undefined;
-    [at, literalsAt, misses] = [end, end, 0];
+    const literals = at - literalsAt;
+    const match = end - at - matchBytesMin;
+    to = writeToken(block, to, literals, match);
+    if (to + literals + distanceBytes > block.length) return undefined;
+    if (literals > loopBytesMax || to + literals + wordBytes > block.length) plain.copy(block, to, literalsAt, at);
+    else copyWords(words, literalsAt, blockWords, to, literals);
+    blockWords.setUint16(to + literals, distance, true);
+    to = writeLength(block, to + literals + distanceBytes, match);
+    at = end;
+    literalsAt = end;
+    misses = 0;
   }
-  writer.write(literalsAt, plain.length, matchBytesMin, 0);
-  return writer.at > block.length ? undefined : writer.at;
+  const literals = plain.length - literalsAt;
+  to = writeToken(block, to, literals, 0);
+  return to + literals > block.length ? undefined : to + plain.copy(block, to, literalsAt);
 }
 
-/** Writes sequences. Bytes beyond the end of the block are counted, and dropped. */
-class SequenceWriter {
-  at = 0;
-  readonly #block: Buffer;
-  readonly #literals: Copier;
+/** Also writes the length of the literals. Bytes beyond the end of the block are only counted. */
+function writeToken(block: Buffer, at: number, literals: number, match: number): number {
+  block[at] = (Math.min(literals, lengthContinues) << 4) | Math.min(match, lengthContinues);
+  return writeLength(block, at + 1, literals);
+}
 
-  constructor(plain: Buffer, block: Buffer) {
-    this.#block = block;
-    this.#literals = new Copier(plain, block);
-  }
-
-  /** @param distance 0 for the last sequence */
-  write(literalsAt: number, literalsEnd: number, matchBytes: number, distance: number): void {
-    const [literals, match] = [literalsEnd - literalsAt, matchBytes - matchBytesMin];
-    this.#byte((Math.min(literals, lengthContinues) << 4) | Math.min(match, lengthContinues));
-    this.#length(literals);
-    if (this.at + literals <= this.#block.length) this.#literals.copy(literalsAt, this.at, literals);
-    this.at += literals;
-    if (distance === 0) return;
-    this.#byte(distance & 0xff);
-    this.#byte(distance >> 8);
-    this.#length(match);
-  }
-
-  #length(length: number): void {
-    for (let rest = length - lengthContinues; rest >= 0; rest -= 255) this.#byte(Math.min(rest, 255));
-  }
-
-  #byte(value: number): void {
-    if (this.at < this.#block.length) this.#block[this.at] = value;
-    this.at += 1;
-  }
+/** Writes the part of a length that its token lacks. @returns the position after it */
+function writeLength(block: Buffer, start: number, length: number): number {
+  let at = start;
+  for (let rest = length - lengthContinues; rest >= 0; rest -= 255) block[at++] = Math.min(rest, 255);
+  return at;
 }
 
 /**
@@ -114,90 +105,63 @@ export function decompressBlock(block: Buffer, plain: Buffer): boolean {
  * @returns the end of the output; `full` if `plain` is too short
  */
 export function decompressBlockAt(block: Buffer, plain: Buffer, start: number): number | 'full' | 'invalid' {
-  const reader = new SequenceReader(block);
-  const [literalCopier, matchCopier] = [new Copier(block, plain), new Copier(plain, plain)];
+  const [blockWords, words] = [wordsOf(block), wordsOf(plain)];
   const [blockBytes, plainBytes] = [block.length, plain.length];
+  let at = 0;
   let to = start;
-  while (reader.at < blockBytes) {
-    const token = reader.byte();
-    const literals = reader.length(token >> 4);
-    if (literals > blockBytes - reader.at) return 'invalid';
+  while (at < blockBytes) {
+    const token = block[at]!;
+    const literals = lengthAt(block, at + 1, token >> 4);
+    at += 1 + bytesOfLength(literals);
+    if (literals > blockBytes - at) return 'invalid';
     if (literals > plainBytes - to) return 'full';
-    literalCopier.copy(reader.at, to, literals);
-    reader.at += literals;
+    const touched = literals + wordBytes;
+    if (literals <= loopBytesMax && at + touched <= blockBytes && to + touched <= plainBytes)
+      copyWords(blockWords, at, words, to, literals);
+    else block.copy(plain, to, at, at + literals);
+    at += literals;
     to += literals;
-    if (reader.at === blockBytes) return to;
-    if (reader.at + 2 > blockBytes) return 'invalid';
-    const distance = reader.byte() | (reader.byte() << 8);
-    const match = reader.length(token & lengthContinues) + matchBytesMin;
-    if (distance === 0 || distance > to) return 'invalid';
+    if (at === blockBytes) return to;
+    if (at + distanceBytes > blockBytes) return 'invalid';
+    const distance = blockWords.getUint16(at, true);
+    const match = lengthAt(block, at + distanceBytes, token & lengthContinues) + matchBytesMin;
+    at += distanceBytes + bytesOfLength(match - matchBytesMin);
+    if (at > blockBytes || distance === 0 || distance > to) return 'invalid';
     // Other decoders refuse a match that is too close to the end.
     if (to > plainBytes - lastMatchFromEnd || to + match > plainBytes - lastLiteralBytes) return 'full';
-    if (distance >= match) matchCopier.copy(to - distance, to, match);
+    if (distance >= wordBytes && match <= loopBytesMax) copyWords(words, to - distance, words, to, match);
     else repeat(plain, to, distance, match);
     to += match;
   }
   return 'invalid';
 }
 
-/** Reads the numbers of sequences. */
-class SequenceReader {
-  at = 0;
-  readonly #block: Buffer;
-
-  constructor(block: Buffer) {
-    this.#block = block;
+/** Adds the further bytes of a length to its part of the token, up to the end of the block. */
+function lengthAt(block: Buffer, start: number, ofToken: number): number {
+  if (ofToken < lengthContinues) return ofToken;
+  let length = ofToken;
+  for (let at = start; at < block.length; at += 1) {
+    length += block[at]!;
+    if (block[at]! < 255) break;
   }
-
-  /** The block must have another byte. */
-  byte(): number {
-    this.at += 1;
-    return this.#block[this.at - 1]!;
-  }
-
-  /** Returns infinity if the block ends inside the length. */
-  length(ofToken: number): number {
-    let length = ofToken;
-    for (let byte = ofToken === lengthContinues ? 255 : 0; byte === 255; length += byte) {
-      if (this.at >= this.#block.length) return Number.POSITIVE_INFINITY;
-      byte = this.byte();
-    }
-    return length;
-  }
+  return length;
 }
 
-/** Copies many short ranges from one buffer to another. */
-class Copier {
-  readonly #source: Buffer;
-  readonly #target: Buffer;
-  readonly #sourceWords: DataView;
-  readonly #targetWords: DataView;
+/** Number of bytes that a length has in addition to its part of the token. */
+function bytesOfLength(length: number): number {
+  return length < lengthContinues ? 0 : 1 + Math.trunc((length - lengthContinues) / 255);
+}
 
-  constructor(source: Buffer, target: Buffer) {
-    this.#source = source;
-    this.#target = target;
-    this.#sourceWords = wordsOf(source);
-    this.#targetWords = wordsOf(target);
-  }
-
-  /** May overwrite three more bytes of the target. The two ranges must not overlap. */
-  copy(from: number, to: number, bytes: number): void {
-    const touched = bytes + wordBytes - 1;
-    if (bytes > loopBytesMax || from + touched > this.#source.length || to + touched > this.#target.length) {
-      this.#source.copy(this.#target, to, from, from + bytes);
-      return;
-    }
-    for (let at = 0; at < bytes; at += wordBytes) {
-      this.#targetWords.setInt32(to + at, this.#sourceWords.getInt32(from + at, true), true);
-    }
-  }
+/** Touches up to three more bytes on both sides. Ranges may overlap if they are a word apart. */
+function copyWords(source: DataView, from: number, target: DataView, to: number, bytes: number): void {
+  for (let at = 0; at < bytes; at += wordBytes) target.setInt32(to + at, source.getInt32(from + at, true), true);
 }
 
 function wordsOf({ buffer, byteOffset, length }: Buffer): DataView {
   return new DataView(buffer, byteOffset, length);
 }
 
-/** A match that overlaps its own output repeats the bytes before it. */
+/** Copies any match. One that overlaps its own output repeats the bytes before it. */
 function repeat(plain: Buffer, to: number, distance: number, bytes: number): void {
   const from = to - distance;
   if (bytes <= loopBytesMax) {
