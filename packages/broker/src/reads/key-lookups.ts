@@ -209,7 +209,7 @@ export class KeyLookups {
           search.readBytes += batch.length;
           firstOffset = Math.min(firstOffset, baseOffsetOf(batch));
           isOld ||= appendTimeOf(batch) < search.notBeforeMs;
-          found = lastRecordOf(search.key, batch) ?? found;
+          found = lastRecordOf(search.key, batch, nextOffset) ?? found;
         }
         if (slice.nextOffset >= nextOffset) return { batch: found, firstOffset, isOld };
         if (clock.monotonicMs() - restedMs < workMsMax) continue;
@@ -231,9 +231,9 @@ function localStartOf({ stream }: CatalogLog, replica?: ServedLog): number {
 }
 
 /** @returns a batch with only that record */
-function lastRecordOf(key: Uint8Array, batch: Buffer): Buffer | undefined {
+function lastRecordOf(key: Uint8Array, batch: Buffer, nextOffset: number): Buffer | undefined {
   let offset: number | undefined;
-  for (const walk = new RecordWalk(batch); walk.next();) {
+  for (const walk = new RecordWalk(batch); walk.next() && walk.offset < nextOffset;) {
     if (walk.keyLength !== key.length) continue;
     // Keys often share a prefix, so this compares from their ends.
     let at = key.length - 1;
