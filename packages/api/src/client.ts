@@ -54,7 +54,7 @@ export {
   type RecordPlace,
 } from './growth.js';
 export { ApiChannel } from './grpc/channel.js';
-export type { ServiceClient } from './grpc/client.js';
+export type { FramedRoute, ServiceClient } from './grpc/client.js';
 export { ClientTls } from './grpc/client-tls.js';
 export type { CallObserver } from './grpc/observer.js';
 export { TlsHandshakeError } from './grpc/tls-handshake-error.js';

@@ -1,5 +1,6 @@
 import type { Features } from '@commitlog/api/peer';
 import type { CatalogLog } from '@commitlog/catalog';
+import type { Forwarding } from '@commitlog/cluster';
 import type { ExpiredTombstones, Marker } from '@commitlog/replicated-log';
 import type { Logger, Random } from '@commitlog/runtime';
 import { AppendScheduler } from './append/scheduler.js';
@@ -35,6 +36,7 @@ export interface BrokerComponents
     Pick<KeyIndexesComponents, 'keyIndexBytesMax'>,
     Pick<SchedulersComponents, 'confirmedMs' | 'isNeededByBackup' | 'onScheduleTrim'>,
     Pick<LogReaderComponents, 'catalogReplica' | 'security'> {
+  readonly forwarding: Pick<Forwarding, 'open' | 'openStream'>;
   /** What all nodes of the cluster can do. */
   readonly features: Features;
   /** Whether this node gives up its leaderships, because it stops. */

@@ -44,7 +44,7 @@ export { openNodeDirectory } from './node/older-cluster.js';
 export { processorAlarms } from './node/processor-alarms.js';
 export { syncReports } from './node/sync-reports.js';
 export { askNode } from './peers/ask-node.js';
-export type { ForwardedCall } from './peers/forwarding.js';
+export type { ForwardedCall, ForwardedStream } from './peers/forwarding.js';
 export { Forwarding, ofThisNode } from './peers/forwarding.js';
 export { KeyringFile } from './peers/keyring-file.js';
 export type { PeerCredentials } from './peers/peer-credentials.js';

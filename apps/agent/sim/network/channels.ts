@@ -95,7 +95,9 @@ export class Channels {
         ).value;
     };
     const clients = new Map<ServiceDefinition, object>();
-    const channel: Pick<ApiChannel, 'client' | 'close'> = {
+    const channel: Pick<ApiChannel, 'client' | 'close' | 'hasFrames' | 'connectFrames'> = {
+      hasFrames: () => false,
+      connectFrames: async () => false,
       client: <S extends ServiceDefinition>(service: S) => {
         const client =
           clients.get(service) ??

@@ -34,13 +34,18 @@ const roles: Readonly<Record<string, CallRole>> = {
   '/log.v1.Groups/ListGroups': 'lookup',
 };
 
+/** @param named the role that the call's metadata has */
+export function roleOf(method: string, named: string | undefined): CallRole {
+  return (named as CallRole | undefined) ?? roles[method] ?? 'any';
+}
+
 const selector: experimental.ConfigSelector = {
   invoke: (method, metadata) => {
     const [server] = metadata.get(serverKey);
-    const [role = roles[method] ?? 'any'] = metadata.get(roleKey);
+    const role = roleOf(method, metadata.get(roleKey)[0]?.toString());
     return {
       methodConfig: { name: [] },
-      pickInformation: { [roleKey]: `${role}`, ...(server !== undefined && { [serverKey]: `${server}` }) },
+      pickInformation: { [roleKey]: role, ...(server !== undefined && { [serverKey]: `${server}` }) },
       status: 0,
       dynamicFilterFactories: [],
     };

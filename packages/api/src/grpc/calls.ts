@@ -8,13 +8,11 @@ import type { Failures } from './failures.js';
 import { forwardedOf } from './forwarded.js';
 import { Guard } from './guard.js';
 import { type CallObserver, Observation } from './observer.js';
+import { callIsOver } from './outgoing.js';
 import { type Recheckable, Rechecks } from './rechecks.js';
 import type { Security } from './security.js';
 import type { ErrorTrailer } from './trailer.js';
 import type { Workload } from './workload.js';
-
-/** Shared, because a new error for each call would capture a stack. */
-const callIsOver = new ApiError('CANCELLED', 'the call is over');
 
 export interface CallsInit {
   readonly security: Security;

@@ -1,7 +1,7 @@
 import { TaskLimit } from '@commitlog/runtime';
 import { type ChannelCredentials, Client } from '@grpc/grpc-js';
 import type { ServiceDefinition } from '../service.js';
-import { type Caller, clientOf, type ServiceClient } from './client.js';
+import { type Caller, clientOf, type FramedRouter, type ServiceClient } from './client.js';
 import { boundConnections, shareConnections } from './connector.js';
 import { ClientConnections } from './framed-calls/client-connections.js';
 import { channelOptions, defaultDeadline, type Limits, limitsOf } from './limits.js';
@@ -31,6 +31,7 @@ export interface ChannelInit {
 export interface ChannelComponents {
   readonly credentials: ChannelCredentials;
   readonly observers?: readonly CallObserver[];
+  readonly routeOf?: FramedRouter;
   /**
    * Use the connections of this channel. It must have the same credentials, limits and options, and
    * must be closed later.
@@ -47,9 +48,10 @@ export class ApiChannel {
   readonly #closing = new AbortController();
   readonly #errors: Map<string, unknown>;
   readonly #ownsConnections: boolean;
+  readonly #clients: Map<ServiceDefinition, unknown> = new Map();
 
   /** @throws RangeError for limits or a deadline out of range */
-  constructor(init: ChannelInit, { credentials, observers = [], connectionsOf }: ChannelComponents) {
+  constructor(init: ChannelInit, { credentials, observers = [], routeOf, connectionsOf }: ChannelComponents) {
     const limits = limitsOf(init.limits);
     const options = { ...channelOptions(limits), ...init.options };
     // Even without retries, their buffer would end a write before its bytes are sent.
@@ -76,6 +78,7 @@ export class ApiChannel {
     this.#caller = {
       grpc,
       framed,
+      routeOf,
       observers,
       target: init.target,
       deadlineMs: defaultDeadline(init.deadlineMs),
@@ -86,7 +89,7 @@ export class ApiChannel {
 
   /** The methods of a service, to call. */
   client<S extends ServiceDefinition>(service: S): ServiceClient<S> {
-    return clientOf(service, this.#caller);
+    return this.#clients.getOrInsertComputed(service, () => clientOf(service, this.#caller)) as ServiceClient<S>;
   }
 
   /**
@@ -119,7 +122,12 @@ export class ApiChannel {
   async connectFrames(address: string, lane?: string): Promise<boolean> {
     // A call must not wait for a second attempt to reach a server that is down.
     if (this.#caller.isClosed || this.#errors.has(address)) return false;
-    return await this.#caller.framed.connect(address, lane);
+    return this.hasFrames(address, lane) || (await this.#caller.framed.connect(address, lane));
+  }
+
+  /** Whether the connection of {@link connectFrames} is open, and would take any call now. */
+  hasFrames(address: string, lane?: string): boolean {
+    return this.#caller.framed.to(address, lane)?.takesTimedCall ?? false;
   }
 
   /** Refuses new calls with `CANCELLED`. Open calls continue. */

@@ -12,11 +12,13 @@ import { grpcCodeName, grpcCodes } from '../grpc-code.js';
 import { type MethodDefinition, pathOf, type RequestOf, type ResponseOf, type ServiceDefinition } from '../service.js';
 import { decode, encode } from './codec.js';
 import { warn } from './failures.js';
+import type { ClientCall } from './framed-calls/client-call.js';
 import type { ClientConnection } from './framed-calls/client-connection.js';
 import type { ClientConnections } from './framed-calls/client-connections.js';
 import { incoming, once } from './incoming.js';
+import { smallBytesMax } from './large-messages.js';
 import { timerMsMax } from './limits.js';
-import { type CallObserver, Observation } from './observer.js';
+import { type CallObserver, type CallStart, Observation } from './observer.js';
 import { Outgoing } from './outgoing.js';
 import { fromTrailer, type Trailer } from './trailer.js';
 
@@ -32,14 +34,20 @@ export interface CallSettings {
   /** Sent before the first message. */
   readonly metadata?: Readonly<Record<string, string>>;
   /**
-   * The `host:port` that the call goes to. A bidirectional call without a time limit then uses the
-   * connection of `ApiChannel.connectFrames` if it is open, and otherwise gRPC. The calls on it
-   * share one window. So a call that is not read holds up the others.
+   * The `host:port` that the call goes to. A unary or bidirectional call then uses the connection
+   * of `ApiChannel.connectFrames` if that can take it, and otherwise gRPC. The calls on it share
+   * one window. So a call that is not read holds up the others.
    */
   readonly framedTo?: string;
   /** Any name. Each lane has a framed connection of its own, so its calls hold up no other lane. */
   readonly lane?: string;
 }
+
+/** The framed connection that a call prefers. */
+export type FramedRoute = Pick<CallSettings, 'framedTo' | 'lane'>;
+
+/** Chooses the route of a unary call without `framedTo`. @param method its path */
+export type FramedRouter = (method: string, metadata: CallSettings['metadata']) => FramedRoute | undefined;
 
 /**
  * The messages that a server streams. They can be iterated once. Leaving the loop early cancels the
@@ -78,6 +86,7 @@ export type ServiceClient<S extends ServiceDefinition> = {
 export interface Caller {
   readonly grpc: Client;
   readonly framed: ClientConnections;
+  readonly routeOf: FramedRouter | undefined;
   readonly observers: readonly CallObserver[];
   readonly target: string;
   readonly deadlineMs: number;
@@ -104,7 +113,17 @@ async function unary(
   settings: CallSettings = {},
 ): Promise<unknown> {
   const bytes = encode(method.requestType, request);
-  const { metadata, options, observation } = begin(caller, path, 'unary', settings);
+  const route = settings.framedTo === undefined ? caller.routeOf?.(path, settings.metadata) : settings;
+  const connection = route && bytes.length <= smallBytesMax ? framedConnection(caller, route, true) : undefined;
+  if (connection !== undefined) {
+    const { call, observation } = beginFramed(connection, caller, path, { ...settings, ...route, isStream: false });
+    observation.messagesSent += 1;
+    call.write(bytes, () => {});
+    const [response] = await Array.fromAsync(call.responses((each) => decode(method.responseType, each)));
+    if (response === undefined) throw new ApiError('INTERNAL', 'the server has ended the call without a response');
+    return response;
+  }
+  const { metadata, options, observation } = begin(caller, path, { isStream: false }, settings);
   const send = () =>
     new Promise((resolve, reject) => {
       requireOpen(caller, observation);
@@ -164,7 +183,7 @@ function serverStream(
   settings: CallSettings = {},
 ): Responses<unknown> {
   const bytes = encode(method.requestType, request);
-  const { metadata, options, observation } = begin(caller, path, 'stream', settings);
+  const { metadata, options, observation } = begin(caller, path, { isStream: true }, settings);
   const call = observation.run(() =>
     caller.grpc.makeServerStreamRequest(path, same, decoder(method, observation), bytes, metadata, options),
   );
@@ -178,8 +197,7 @@ function duplex(
   method: MethodDefinition,
   settings: CallSettings = {},
 ): Duplex<unknown, unknown> {
-  const { framedTo, lane, timeoutMs } = settings;
-  const connection = framedTo === undefined || timeoutMs !== undefined ? undefined : caller.framed.to(framedTo, lane);
+  const connection = framedConnection(caller, settings, settings.timeoutMs !== undefined);
   return connection === undefined
     ? grpcDuplex(caller, path, method, settings)
     : framedDuplex(connection, caller, path, method, settings);
@@ -192,20 +210,42 @@ function framedDuplex(
   method: MethodDefinition,
   settings: CallSettings,
 ): Duplex<unknown, unknown> {
-  const { signal } = settings;
-  const { metadata, observation } = begin(caller, path, 'framed', settings);
-  observation.serverAddress = settings.framedTo;
-  const call = connection.open(path, metadata, (error) => {
+  const onEnd = (error: ApiError | undefined): void => requests.close(error ?? endedByServer());
+  const { call, observation } = beginFramed(connection, caller, path, { ...settings, isStream: true, onEnd });
+  const requests = new Outgoing<unknown>(call, method.requestType);
+  const responses = once(() => call.responses((bytes) => decode(method.responseType, bytes)));
+  return duplexOf(requests, { cancel: () => call.cancel(cancelled(settings.signal)), ...responses }, observation);
+}
+
+function framedConnection(
+  { framed }: Caller,
+  { framedTo, lane }: FramedRoute,
+  isTimed: boolean,
+): ClientConnection | undefined {
+  const connection = framedTo === undefined ? undefined : framed.to(framedTo, lane);
+  return !isTimed || connection?.takesTimedCall ? connection : undefined;
+}
+
+/** Opens a call that ends with its signal and its time limit. */
+function beginFramed(
+  connection: ClientConnection,
+  caller: Caller,
+  path: string,
+  settings: CallSettings & { readonly isStream: boolean; readonly onEnd?: (error: ApiError | undefined) => void },
+): { readonly call: ClientCall; readonly observation: Observation } {
+  const { signal, framedTo, isStream, onEnd } = settings;
+  const { metadata, timeoutMs, observation } = begin(caller, path, { isStream, isFramed: true }, settings);
+  observation.serverAddress = framedTo;
+  const call = connection.open({ path, metadata, timeoutMs }, (error) => {
     unlink();
-    requests.close(error ?? endedByServer());
+    clearTimeout(timer);
+    onEnd?.(error);
     observation.messagesReceived = call.responseCount;
     observation.end(grpcCodeName(error?.status ?? 0), error);
   });
-  const requests = new Outgoing<unknown>(call, method.requestType);
-  const cancel = (): void => call.cancel(cancelled(signal));
-  const unlink = linkSignal(signal, { cancel });
-  const responses = once(() => call.responses((bytes) => decode(method.responseType, bytes)));
-  return duplexOf(requests, { cancel, ...responses }, observation);
+  const timer = timeoutMs === undefined ? undefined : setTimeout(() => call.cancel(noResponse(framedTo)), timeoutMs);
+  const unlink = linkSignal(signal, { cancel: () => call.cancel(cancelled(signal)) });
+  return { call, observation };
 }
 
 function grpcDuplex(
@@ -214,7 +254,7 @@ function grpcDuplex(
   method: MethodDefinition,
   settings: CallSettings,
 ): Duplex<unknown, unknown> {
-  const { metadata, options, observation } = begin(caller, path, 'stream', settings);
+  const { metadata, options, observation } = begin(caller, path, { isStream: true }, settings);
   const call = observation.run(() =>
     caller.grpc.makeBidiStreamRequest<Buffer, unknown>(path, same, decoder(method, observation), metadata, options),
   );
@@ -274,26 +314,23 @@ function responsesOf(
   return { cancel: () => call.cancel(), [Symbol.asyncIterator]: () => received[Symbol.asyncIterator]() };
 }
 
-function begin(caller: Caller, method: string, kind: 'unary' | 'stream' | 'framed', settings: CallSettings) {
+function begin(
+  caller: Caller,
+  method: string,
+  { isStream, isFramed = false }: Pick<CallStart, 'isStream' | 'isFramed'>,
+  settings: CallSettings,
+) {
   const { signal } = settings;
-  const isStream = kind !== 'unary';
   if (signal?.aborted) throw aborted(signal);
   const metadata = new Metadata();
   for (const [key, value] of Object.entries(settings.metadata ?? {})) metadata.set(key, value);
-  const start = {
-    side: 'client',
-    method,
-    isStream,
-    isFramed: kind === 'framed',
-    peer: caller.target,
-    metadata,
-  } as const;
+  const start = { side: 'client', method, isStream, isFramed, peer: caller.target, metadata } as const;
   const observation = new Observation(caller.observers, start, warn);
   requireOpen(caller, observation);
-  const timeoutMs = settings.timeoutMs ?? (isStream ? undefined : caller.deadlineMs);
-  const options: CallOptions =
-    timeoutMs === undefined ? {} : { deadline: Date.now() + Math.min(timeoutMs, timerMsMax) };
-  return { metadata, options, observation };
+  const wantedMs = settings.timeoutMs ?? (isStream ? undefined : caller.deadlineMs);
+  const timeoutMs = wantedMs && Math.max(0, Math.min(wantedMs, timerMsMax));
+  const options: CallOptions = timeoutMs === undefined ? {} : { deadline: Date.now() + timeoutMs };
+  return { metadata, options, timeoutMs, observation };
 }
 
 function requireOpen({ isClosed }: Caller, observation: Observation): void {
@@ -332,9 +369,7 @@ function reworded(cause: ApiError): ApiError {
     return new ApiError(code, `expected a gRPC response, got HTTP status 404: ${advice}`, values);
   }
   if (code === 'DEADLINE_EXCEEDED' && message.startsWith('Deadline exceeded')) {
-    const address = /remote_addr=([^,]+)/.exec(message)?.[1];
-    const from = address === undefined ? '' : ` from ${address}`;
-    return new ApiError(code, `no response${from} before the deadline`, { cause });
+    return noResponse(/remote_addr=([^,]+)/.exec(message)?.[1], cause);
   }
   // A limit of ours has details. This is the text of grpc-js for `ENHANCE_YOUR_CALM`.
   if (code === 'RESOURCE_EXHAUSTED' && message === 'Bandwidth exhausted or memory limit exceeded') {
@@ -345,6 +380,11 @@ function reworded(cause: ApiError): ApiError {
   }
   if (emptyNote.test(message)) return new ApiError(code, message.replace(emptyNote, ''), { cause });
   return cause;
+}
+
+function noResponse(address: string | undefined, cause?: ApiError): ApiError {
+  const from = address === undefined ? '' : ` from ${address}`;
+  return new ApiError('DEADLINE_EXCEEDED', `no response${from} before the deadline`, { cause });
 }
 
 function cancelled(signal: AbortSignal | undefined): ApiError {

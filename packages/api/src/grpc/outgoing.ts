@@ -9,6 +9,9 @@ const unsentBytesMax = 1_048_576;
 /** The result of nearly all writes. */
 const hasRoom = Promise.resolve();
 
+/** Shared, because a new error for each call would capture a stack. */
+export const callIsOver: ApiError = new ApiError('CANCELLED', 'the call is over');
+
 /** The part of a `Writable` that takes encoded messages. */
 export interface MessageSink {
   readonly writableNeedDrain: boolean;
@@ -79,7 +82,7 @@ export class Outgoing<T> {
   }
 
   /** Rejects all waiting writes: the call has ended. */
-  close(reason: Error = new ApiError('CANCELLED', 'the call is over')): void {
+  close(reason: Error = callIsOver): void {
     if (this.#over !== undefined) return;
     this.#over = reason;
     const waiting = this.#waiting;

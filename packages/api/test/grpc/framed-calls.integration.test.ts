@@ -3,7 +3,13 @@ import { type AddressInfo, connect, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { ConnectionLimit } from '@commitlog/runtime';
 import { describe, expect, it, vi } from 'vitest';
-import { CallFrames, callsPreface, frameKinds } from '../../src/grpc/framed-calls/call-frames.js';
+import {
+  CallFrames,
+  callsPreface,
+  callsProtocol,
+  frameKinds,
+  timeoutHeader,
+} from '../../src/grpc/framed-calls/call-frames.js';
 import {
   type ApiChannel,
   ApiError,
@@ -373,10 +379,100 @@ describe('a call uses gRPC instead', () => {
     expect(await channel.connectFrames(target)).toBe(false);
   });
 
-  it('if it has a time limit', async () => {
-    const { append, calls } = await setUp();
-    await exchange(append({ timeoutMs: 120_000 }));
+  it('if it has a time limit, and the server is from before unary calls on frames', async () => {
+    const { target, calls } = await setUp();
+    const old = await rawServer((socket) => {
+      socket.once('data', (first: Buffer) => {
+        if (first[0] === callsPreface[0]) {
+          const frames = new CallFrames(socket, { unreadBytesMax: mebibyte });
+          return frames.send(frameKinds.hello, 0, Buffer.from(callsProtocol));
+        }
+        const upstream = connect(Number(target.split(':')[1]), '127.0.0.1').on('error', () => {});
+        closeAfterTest(() => void upstream.destroy());
+        upstream.write(first);
+        socket.pipe(upstream).pipe(socket);
+      });
+    });
+    const channel = openChannel(old);
+    expect([await channel.connectFrames(old), channel.hasFrames(old)]).toEqual([true, false]);
+    await exchange(appendOf(channel, old, { timeoutMs: 120_000 }));
+    await channel.client(logV1.LogDefinition).produce(produceRequest('one'), { framedTo: old });
+    expect(calls).toMatchObject([{ isFramed: false }, { isFramed: false }]);
+  });
+});
+
+describe('a unary call on frames', () => {
+  async function setUpUnary(handlers: LogHandlers = {}, limits: Partial<Limits> = {}) {
+    const rig = await setUp(handlers, limits, { limits });
+    const produce = (value: string | Uint8Array, settings: CallSettings = {}) =>
+      rig.channel.client(logV1.LogDefinition).produce(produceRequest(value), { framedTo: rig.target, ...settings });
+    return { ...rig, produce };
+  }
+
+  it('gets its response, and counts as a unary call', async () => {
+    const { produce, calls } = await setUpUnary();
+    expect(await Promise.all([produce('one'), produce('two')])).toEqual([{ offset: 0n }, { offset: 1n }]);
+    const call = { isFramed: true, isStream: false, outcome: { code: 'OK', messagesReceived: 1, messagesSent: 1 } };
+    expect(calls).toMatchObject([call, call]);
+  });
+
+  it("gets the handler's error", async () => {
+    const { produce } = await setUpUnary({ produce: () => Promise.reject(new ApiError('LOG_CLOSED', 'closed')) });
+    expect(await failureOf(produce('one'))).toMatchObject({ code: 'LOG_CLOSED', message: 'closed' });
+  });
+
+  it('tells the handler its deadline, and ends there on both sides', async () => {
+    const ended = Promise.withResolvers<number>();
+    const { produce, target } = await setUpUnary({
+      async produce(_, { signal, deadlineMs }) {
+        await until(signal);
+        ended.resolve(deadlineMs);
+        return { offset: 0n };
+      },
+    });
+    const startMs = Date.now();
+    const { code, message } = await failureOf(produce('one', { timeoutMs: 200 }));
+    expect([code, message]).toEqual(['DEADLINE_EXCEEDED', `no response from ${target} before the deadline`]);
+    expect(await ended.promise).toBeGreaterThanOrEqual(startMs + 200);
+    expect(await ended.promise).toBeLessThan(Date.now() + 200);
+  });
+
+  it('ends at its deadline if the client does not cancel it', async () => {
+    const raw = rawClient((await setUp()).server.port);
+    raw.frames.send(frameKinds.open, 1, Buffer.from(`["/log.v1.Log/Produce", ["${timeoutHeader}", "1"]]`));
+    expect(await raw.statusOf(1)).toContain('no response before the deadline');
+  });
+
+  it('is answered while the server stops', async () => {
+    const [begun, answer] = [Promise.withResolvers<void>(), Promise.withResolvers<logV1.ProduceResponse>()];
+    const { produce, server } = await setUpUnary({
+      produce() {
+        begun.resolve();
+        return answer.promise;
+      },
+    });
+    const produced = produce('one');
+    await begun.promise;
+    const stopped = server.stop();
+    answer.resolve({ offset: 7n });
+    expect(await produced).toEqual({ offset: 7n });
+    await stopped;
+  });
+
+  it('uses gRPC for a large request, which the server would refuse on frames', async () => {
+    const { produce, calls, server } = await setUpUnary();
+    await produce(Buffer.alloc(3 * mebibyte));
     expect(calls).toMatchObject([{ isFramed: false }]);
+    const raw = rawClient(server.port);
+    raw.open(1, '/log.v1.Log/Produce');
+    raw.announce(1, 3 * mebibyte);
+    expect(await raw.statusOf(1)).toContain('MESSAGE_TOO_LARGE');
+  });
+
+  it('waits on gRPC while the framed connection is full', async () => {
+    const { produce, calls } = await setUpUnary({}, { streamsMax: 10 });
+    expect(await Promise.all(Array.from({ length: 12 }, () => produce('one')))).toHaveLength(12);
+    expect(calls.filter(({ isFramed }) => isFramed)).toHaveLength(8);
   });
 });
 
@@ -622,6 +718,7 @@ describe('bad frames', () => {
     ['no path', 2, bytes('[7]')],
     ['an invalid header', 2, bytes(`["${appendPath}", ["a b", "c"]]`)],
     ['long headers', 2, bytes(`["${appendPath}", ["a", "${'b'.repeat(20_000)}"]]`)],
+    ['a time limit that is no number', 2, bytes(`["${appendPath}", ["${timeoutHeader}", "-1"]]`)],
     ['the number of an open call', 1, bytes(`["${appendPath}"]`)],
   ])('end their connection: %s', async (_, number, body) => {
     const { server, defects } = await setUp();
@@ -639,10 +736,10 @@ describe('bad frames', () => {
     expect(await raw.ended).toMatchObject({ code: 'MESSAGE_TOO_LARGE' });
   });
 
-  it('reach no observer if they name another method than a bidirectional one', async () => {
+  it('reach no observer if they name a method that frames do not carry', async () => {
     const { server, calls } = await setUp();
     const raw = rawClient(server.port);
-    for (const [number, path] of ['/log.v1.Log/Produce', '/none'].entries()) {
+    for (const [number, path] of ['/log.v1.Log/Read', '/none'].entries()) {
       raw.open(number, path);
       expect(await raw.statusOf(number)).toContain('UNIMPLEMENTED');
     }

@@ -1,6 +1,6 @@
 import { type logV1, manyLogsV1, type rpc } from '@commitlog/api';
 import { requestsV1 } from '@commitlog/api/peer';
-import type { ForwardedCall } from '@commitlog/cluster';
+import type { ForwardedStream } from '@commitlog/cluster';
 import type { Marker, RequestResult } from '@commitlog/replicated-log';
 import type { Appended, AppendOptions } from '../calls/append-types.js';
 
@@ -31,20 +31,19 @@ interface Outcome<Answer> {
 }
 
 /** A stream of appends to another node. They are numbered from 1. */
-export interface AppendWire<Append, Answer> {
+export interface AppendWire<Append, Answer> extends Pick<ForwardedStream, 'release' | 'isOutdated'> {
   readonly stream: { readonly unsentBytes: number; end(): void };
   readonly write: (number: number, append: Append) => Promise<unknown>;
   /** Returns or throws when the stream has ended. */
   readonly receive: (onOutcome: (number: number, outcome: Outcome<Answer>) => void) => Promise<void>;
-  readonly release: () => void;
 }
 
 /** Different logs answer in any order, so one without a quorum does not hold up the others. */
-export function batchWire({ channel, settings, release }: ForwardedCall): AppendWire<ForwardedBatch, Appended> {
+export function batchWire({ channel, settings, ...call }: ForwardedStream): AppendWire<ForwardedBatch, Appended> {
   const stream = channel.client(manyLogsV1.ManyLogsDefinition).appendMany(settings);
   return {
+    ...call,
     stream,
-    release,
     write: (number, append) =>
       stream.write({ number: BigInt(number), action: { $case: 'append', value: requestOf(append) } }),
     async receive(onOutcome) {
@@ -57,12 +56,12 @@ export function batchWire({ channel, settings, release }: ForwardedCall): Append
 export function requestWire({
   channel,
   settings,
-  release,
-}: ForwardedCall): AppendWire<ForwardedRequest, RequestResult> {
+  ...call
+}: ForwardedStream): AppendWire<ForwardedRequest, RequestResult> {
   const stream = channel.client(requestsV1.RequestServiceDefinition).append(settings);
   return {
+    ...call,
     stream,
-    release,
     write: (number, { log, logId, batch, timesForwarded, mayChangeCrons }) =>
       stream.write({ number, log, logId, batch, timesForwarded, mayChangeCrons }),
     async receive(onOutcome) {
@@ -75,11 +74,11 @@ export function requestWire({
 }
 
 /** Markers are answered in any order. Only nodes may open this stream. */
-export function markerWire({ channel, settings, release }: ForwardedCall): AppendWire<ForwardedMarker, 'marked'> {
+export function markerWire({ channel, settings, ...call }: ForwardedStream): AppendWire<ForwardedMarker, 'marked'> {
   const stream = channel.client(requestsV1.RequestServiceDefinition).mark(settings);
   return {
+    ...call,
     stream,
-    release,
     write: (number, { log, logId, marker, timesForwarded }) =>
       stream.write({ number, log, logId, marker, timesForwarded }),
     async receive(onOutcome) {

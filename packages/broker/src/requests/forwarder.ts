@@ -42,7 +42,8 @@ export class Forwarder<Append extends ForwardedAppend, Answer> {
     const router = this.#router;
     router.requireForwardable(caller);
     let stream = this.#streams.get(target.node);
-    if (stream === undefined || stream.isOver) {
+    if (stream === undefined || stream.isOver || stream.isReplaceable) {
+      stream?.end();
       stream = new NodeStream(this.#connect(target.node));
       this.#streams.set(target.node, stream);
     }
@@ -78,7 +79,12 @@ class NodeStream<Append, Answer> implements ForwardingStream {
 
   constructor(wire: AppendWire<Append, Answer>) {
     this.#wire = wire;
-    void this.#receive().finally(wire.release);
+    void this.#receive().finally(() => wire.release());
+  }
+
+  /** An append on a new stream could overtake an unanswered one. */
+  get isReplaceable(): boolean {
+    return this.#waiting.size === 0 && this.#wire.isOutdated();
   }
 
   get obstacle(): Obstacle | undefined {
@@ -119,6 +125,7 @@ class NodeStream<Append, Answer> implements ForwardingStream {
       why = error instanceof Error ? error.message : String(error);
     }
     this.isOver = true;
+    if (this.#waiting.size === 0) return;
     const message = `lost the connection to the node that appends to the log: ${why}`;
     const failure = new ApiError('OUTCOME_UNKNOWN', message);
     for (const { reject } of this.#waiting.values()) reject(failure);

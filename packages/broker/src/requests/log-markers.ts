@@ -21,7 +21,7 @@ export interface LogMarkersComponents extends EventSources {
   readonly scheduler: AppendScheduler;
   readonly router: LogRouter;
   readonly admission: Admission;
-  readonly forwarding: Pick<Forwarding, 'open'>;
+  readonly forwarding: Pick<Forwarding, 'openStream'>;
 }
 
 type MarkerForwarder = Forwarder<ForwardedMarker, 'marked'>;
@@ -35,7 +35,7 @@ export class LogMarkers {
     this.#with = components;
     const { router, forwarding } = components;
     // All markers for another node share a stream, which does not end with one of them.
-    this.#forwarder = new Forwarder(router, (node) => markerWire(forwarding.open(node, ofThisNode)));
+    this.#forwarder = new Forwarder(router, (node) => markerWire(forwarding.openStream(node, ofThisNode)));
   }
 
   /** See `Broker.mark`. */

@@ -27,7 +27,7 @@ export interface LogRequestsComponents {
   readonly router: LogRouter;
   readonly admission: Admission;
   readonly scheduleAdmission: Pick<ScheduleAdmission, 'termsOf'>;
-  readonly forwarding: Pick<Forwarding, 'open'>;
+  readonly forwarding: Pick<Forwarding, 'openStream'>;
   readonly random: Random;
 }
 
@@ -58,7 +58,7 @@ export class LogRequests {
     const { router, forwarding, random } = components;
     this.#producers = new GatewayProducers(random);
     // All requests to another node share a stream, which does not end with one of them.
-    this.#forwarder = new Forwarder(router, (node) => requestWire(forwarding.open(node, ofThisNode)));
+    this.#forwarder = new Forwarder(router, (node) => requestWire(forwarding.openStream(node, ofThisNode)));
   }
 
   /**

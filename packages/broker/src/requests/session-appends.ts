@@ -16,7 +16,7 @@ import {
 
 export interface SessionAppendsComponents extends RecordAppendComponents {
   readonly scheduler: AppendScheduler;
-  readonly forwarding: Pick<Forwarding, 'open'>;
+  readonly forwarding: Pick<Forwarding, 'openStream'>;
 }
 
 /** Checks a session's batches and single records, and submits them. Also opens its producers. */
@@ -29,7 +29,7 @@ export class SessionAppends {
     this.#permissions = permissions;
     const { scheduler, router, forwarding } = components;
     this.#client = scheduler.client();
-    const forwarder = new Forwarder(router, (node) => batchWire(forwarding.open(node, caller)));
+    const forwarder = new Forwarder(router, (node) => batchWire(forwarding.openStream(node, caller)));
     this.#context = { caller, forwarder, early: new Map(), components };
   }
 

@@ -52,7 +52,7 @@ class Node {
         appendError: (error: unknown) => error,
       },
       clock: new TurningClock(),
-      forwarding: { open: (node: string) => this.#callTo(node) },
+      forwarding: { openStream: (node: string) => this.#callTo(node) },
     };
     const scheduler = new AppendScheduler(components as never);
     const permissions = { require: (_action: string, log: string) => log };
@@ -97,7 +97,7 @@ class Node {
         for await (const [response] of on(responses, 'response')) yield response;
       },
     };
-    return { channel: { client: () => ({ appendMany: () => stream }) }, release() {} };
+    return { channel: { client: () => ({ appendMany: () => stream }) }, release() {}, isOutdated: () => false };
   }
 
   #store({ batch }: logV1.AppendRequest): logV1.AppendResponse {

@@ -1,20 +1,21 @@
+import { EventEmitter, on } from 'node:events';
 import { ApiError, toStatus } from '@commitlog/api';
-import type { ForwardedCall } from '@commitlog/cluster';
+import type { ForwardedStream } from '@commitlog/cluster';
 import { expect, it } from 'vitest';
 import { batchWire } from '../../src/requests/append-wires.js';
 import { Forwarder } from '../../src/requests/forwarder.js';
 import { caller } from '../test-broker.js';
 
 /** A call to another node. The test sends the responses. */
-function callWith(written: unknown[], responses: AsyncIterable<unknown>): ForwardedCall {
+function callWith(written: unknown[], responses: AsyncIterable<unknown>, isOutdated = () => false): ForwardedStream {
   const stream = {
     write: async (request: unknown) => void written.push(request),
-    end() {},
+    end: () => void written.push('end'),
     unsentBytes: 0,
     [Symbol.asyncIterator]: () => responses[Symbol.asyncIterator](),
   };
   const client = { appendMany: () => stream };
-  return { channel: { client: () => client }, settings: {}, release() {} } as unknown as ForwardedCall;
+  return { channel: { client: () => client }, settings: {}, release() {}, isOutdated } as unknown as ForwardedStream;
 }
 
 const batch = Buffer.alloc(0);
@@ -66,4 +67,22 @@ it('a caller that gives up does not wait for the other node', async () => {
   const sent = appendsOver(() => batchWire(callWith([], silent)))('stuck', abort.signal);
   abort.abort(new Error('given up'));
   expect(await messageOf(sent)).toBe('given up');
+});
+
+it('changes to a framed stream only when all appends are answered, so none overtakes another', async () => {
+  const responses = new EventEmitter();
+  const answers = async function* () {
+    for await (const [number] of on(responses, 'answer')) yield { number, result: refusedWith('answered') };
+  };
+  const streams: unknown[][] = [];
+  const append = appendsOver(() => {
+    const isFirst = streams.push([]) === 1;
+    return batchWire(callWith(streams.at(-1)!, answers(), () => isFirst));
+  });
+  const sent = [append('orders'), append('orders')];
+  expect(streams).toMatchObject([[{ number: 1n }, { number: 2n }]]);
+  for (const number of [1n, 2n]) responses.emit('answer', number);
+  await Promise.all(sent.map(messageOf));
+  void append('orders');
+  expect(streams).toMatchObject([[{ number: 1n }, { number: 2n }, 'end'], [{ number: 1n }]]);
 });

@@ -39,9 +39,13 @@ function brokerOn(self: string): Broker {
     },
     liveness: { isDown: (node: string) => !nodes.running.has(node), isSilent: () => false },
     forwarding: {
-      open: (node: string, { timesForwarded }: typeof caller) => {
+      openStream: (node: string, { timesForwarded }: typeof caller) => {
         const session = brokerOn(node).session({ ...caller, timesForwarded: timesForwarded + 1 });
-        return { channel: { client: () => ({ appendMany: () => streamTo(session) }) }, release() {} };
+        return {
+          channel: { client: () => ({ appendMany: () => streamTo(session) }) },
+          release() {},
+          isOutdated: () => false,
+        };
       },
     },
   });

@@ -46,8 +46,9 @@ async function setUp({ isStoring = true, isStopping = false } = {}) {
         appendMany: stream({ result: appended }),
         append: stream({ outcome: { $case: 'result', value: { outcome: 'appended' } } }),
       };
-      return { channel: { client: () => client }, release() {} };
+      return { channel: { client: () => client }, release() {}, isOutdated: () => false };
     },
+    openStream: (node: string) => forwarding.open(node),
   };
   const replica = { metadata: '', member, append: async () => ({}) };
   const session = brokerWith({

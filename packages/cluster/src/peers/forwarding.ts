@@ -23,6 +23,14 @@ export interface ForwardedCall {
   readonly release: (isLeft?: boolean) => void;
 }
 
+/** A bidirectional call to another node. */
+export interface ForwardedStream extends ForwardedCall {
+  /** Whether it uses gRPC, although a new call would get the cheaper framed connection. */
+  readonly isOutdated: () => boolean;
+}
+
+type Client = Pick<CallContext, 'principal' | 'timesForwarded' | 'signal' | 'deadlineMs'>;
+
 interface Connection {
   /** `host:port`. */
   readonly target: string;
@@ -64,20 +72,32 @@ export class Forwarding {
   }
 
   /** @throws ApiError `UNAVAILABLE` if the address of the node is not known; the signal's reason */
-  open(
-    node: string,
-    {
-      principal,
-      timesForwarded,
-      signal,
-      deadlineMs,
-    }: Pick<CallContext, 'principal' | 'timesForwarded' | 'signal' | 'deadlineMs'>,
-  ): ForwardedCall {
-    // The call to the other node would fail at once, and never be released.
-    signal.throwIfAborted();
-    const target = this.#with.addressOf(node);
-    if (target === undefined) throw new ApiError('UNAVAILABLE', `the address of node "${node}" is not known yet`);
-    const connection = this.#connectionTo(node, target);
+  open(node: string, client: Client): ForwardedCall {
+    return this.#callOn(this.#connectionTo(node, client), node, client);
+  }
+
+  /**
+   * As {@link open}, but on frames, where the messages of one tick share a write. grpc-js writes
+   * one message per turn of the event loop, so the other node would form rounds of single appends.
+   * The first streams use gRPC, so that none waits for another handshake.
+   */
+  openStream(node: string, client: Client): ForwardedStream {
+    const connection = this.#connectionTo(node, client);
+    const { channel, target } = connection;
+    const isFramed = channel.hasFrames(target);
+    if (!isFramed) void channel.connectFrames(target);
+    const { settings, release } = this.#callOn(connection, node, client, isFramed);
+    const isOutdated = (): boolean => !isFramed && channel.hasFrames(target);
+    return { channel, settings: { ...settings, framedTo: target }, release, isOutdated };
+  }
+
+  close(): void {
+    for (const { channel } of [...this.#connections.values()].flat()) channel.close();
+    this.#connections.clear();
+  }
+
+  #callOn(connection: Connection, node: string, client: Client, isFramed = false): ForwardedCall {
+    const { principal, timesForwarded, signal, deadlineMs } = client;
     connection.calls += 1;
     const leftMs = deadlineMs - this.#with.clock.wallMs();
     return {
@@ -88,19 +108,18 @@ export class Forwarding {
         ...(leftMs !== Number.POSITIVE_INFINITY && { timeoutMs: Math.max(leftMs, 1) }),
       },
       release: (isLeft) => {
-        if (isLeft === true || signal.aborted) connection.cancelled += 1;
+        if (!isFramed && (isLeft === true || signal.aborted)) connection.cancelled += 1;
         connection.calls -= 1;
         if (connection.calls === 0) this.#closeUnused(node);
       },
     };
   }
 
-  close(): void {
-    for (const { channel } of [...this.#connections.values()].flat()) channel.close();
-    this.#connections.clear();
-  }
-
-  #connectionTo(node: string, target: string): Connection {
+  #connectionTo(node: string, { signal }: Client): Connection {
+    // The call to the other node would fail at once, and never be released.
+    signal.throwIfAborted();
+    const target = this.#with.addressOf(node);
+    if (target === undefined) throw new ApiError('UNAVAILABLE', `the address of node "${node}" is not known yet`);
     const connections = this.#connections.get(node) ?? [];
     const free = connections.find((each) => each.calls < callsMax && isUsable(each, target));
     if (free !== undefined) return free;

@@ -4,9 +4,9 @@ import { SocketFrames, type SocketFramesInit } from '../frames.js';
 import { smallBytesMax } from '../large-messages.js';
 
 /*
- * Bidirectional calls on a framed connection, as docs/internals/connections.md specifies them. They
- * have the messages, handlers and checks of gRPC, but neither HTTP/2 nor the streams of grpc-js,
- * which cost more than a small append.
+ * Unary and bidirectional calls on a framed connection, as docs/internals/connections.md specifies
+ * them. They have the messages, handlers and checks of gRPC, but neither HTTP/2 nor the streams of
+ * grpc-js, which cost more than a small append.
  */
 
 /** The name of these connections in a TLS handshake (ALPN, RFC 7301). */
@@ -20,6 +20,12 @@ export const callsPreface: Buffer = Buffer.concat([Buffer.from('c'), Buffer.allo
 
 /** The first byte of a frame. The number of its call follows. */
 export const frameKinds = { hello: 1, open: 2, message: 3, large: 4, end: 5, cancel: 6, status: 7 } as const;
+
+/** A hello has this number in place of a call's if its server takes unary calls and time limits. */
+export const unaryRevision = 1;
+
+/** The header with a call's time limit, in whole milliseconds. */
+export const timeoutHeader = 'commitlog-timeout-ms';
 
 const headBytes = 5;
 const empty = Buffer.alloc(0);
@@ -39,11 +45,13 @@ export interface CallFrame {
 
 /** One side of a connection that carries calls. */
 export class CallFrames {
+  readonly #socket: Socket;
   readonly #frames: SocketFrames;
   readonly #unreadBytesMax: number;
   #unreadBytes = 0;
 
   constructor(socket: Socket, { unreadBytesMax, ...init }: CallFramesInit) {
+    this.#socket = socket;
     this.#unreadBytesMax = unreadBytesMax;
     this.#frames = new SocketFrames(socket, { ...init, frameBytesMax: headBytes + smallBytesMax });
   }
@@ -60,7 +68,12 @@ export class CallFrames {
     return this.#frames.unsentBytes;
   }
 
+  /** The frames of one tick share a system call and a TLS record. */
   send(kind: number, call: number, body: Buffer = empty, onSent?: () => void): void {
+    if (this.#socket.writableCorked === 0) {
+      this.#socket.cork();
+      process.nextTick(() => this.#socket.uncork());
+    }
     const head = Buffer.allocUnsafe(headBytes);
     head.writeUInt8(kind);
     head.writeUInt32BE(call, 1);

@@ -59,7 +59,7 @@ export class ClientCall implements MessageSink {
       if (cause instanceof ApiError) throw cause;
       throw new ApiError('INTERNAL', `cannot decode a response: ${(cause as Error).message}`, { cause });
     } finally {
-      this.cancel(new ApiError('CANCELLED', 'the call was cancelled'));
+      if (!this.#isOver) this.cancel(new ApiError('CANCELLED', 'the call was cancelled'));
     }
   }
 

@@ -4,7 +4,15 @@ import type { Metadata } from '@grpc/grpc-js';
 import { ApiError } from '../../errors.js';
 import { type Limits, pingEveryMs } from '../limits.js';
 import { closeWhenSilent, type SilenceLimit } from '../silence.js';
-import { CallFrames, callsPreface, callsProtocol, frameKinds, malformed } from './call-frames.js';
+import {
+  CallFrames,
+  callsPreface,
+  callsProtocol,
+  frameKinds,
+  malformed,
+  timeoutHeader,
+  unaryRevision,
+} from './call-frames.js';
 import { ClientCall, type ClientCallInit } from './client-call.js';
 
 export interface ClientConnectionInit {
@@ -12,6 +20,13 @@ export interface ClientConnectionInit {
   readonly silence: SilenceLimit;
   /** Called when the connection is closed because the server is silent. */
   readonly onSilent: () => void;
+}
+
+export interface CallHeaders {
+  readonly path: string;
+  readonly metadata: Metadata;
+  /** Absent for a stream without a time limit. */
+  readonly timeoutMs: number | undefined;
 }
 
 /** A client's framed connection to a server. Without calls, it does not keep the process alive. */
@@ -26,6 +41,7 @@ export class ClientConnection {
   readonly #calls = new Map<number, ClientCall>();
   #lastNumber = 0;
   #isClosing = false;
+  #revision = 0;
 
   constructor(socket: Socket, init: ClientConnectionInit) {
     this.#init = init;
@@ -48,7 +64,15 @@ export class ClientConnection {
     return this.#frames.isOpen;
   }
 
-  open(path: string, metadata: Metadata, onEnd: ClientCallInit['onEnd']): ClientCall {
+  /**
+   * Whether to send a call with a time limit here. On a full connection, the server would refuse
+   * it, while gRPC lets it wait. It still counts a cancelled call until its handler has settled.
+   */
+  get takesTimedCall(): boolean {
+    return this.#revision >= unaryRevision && this.#calls.size < 0.8 * this.#init.limits.streamsMax;
+  }
+
+  open(headers: CallHeaders, onEnd: ClientCallInit['onEnd']): ClientCall {
     do this.#lastNumber = (this.#lastNumber + 1) >>> 0;
     while (this.#calls.has(this.#lastNumber));
     const number = this.#lastNumber;
@@ -63,7 +87,7 @@ export class ClientConnection {
     );
     this.#calls.set(number, call);
     this.#socket.ref();
-    this.#frames.send(frameKinds.open, number, encodeHeaders(path, metadata));
+    this.#frames.send(frameKinds.open, number, encodeHeaders(headers));
     return call;
   }
 
@@ -98,6 +122,7 @@ export class ClientConnection {
         if (kind !== frameKinds.hello || body.toString() !== callsProtocol)
           throw malformed('a hello', `the kind ${kind}`);
         hasHello = true;
+        this.#revision = number;
         this.#restIfIdle();
         onHello();
       });
@@ -111,9 +136,10 @@ export class ClientConnection {
   }
 }
 
-function encodeHeaders(path: string, metadata: Metadata): Buffer {
+function encodeHeaders({ path, metadata, timeoutMs }: CallHeaders): Buffer {
   const pairs = Object.entries(metadata.toJSON()).flatMap(([name, values]) =>
     values.map((value) => [name, typeof value === 'string' ? value : value.toString('base64')]),
   );
+  if (timeoutMs !== undefined) pairs.push([timeoutHeader, `${Math.ceil(timeoutMs)}`]);
   return Buffer.from(JSON.stringify([path, ...pairs]));
 }

@@ -34,7 +34,10 @@ export class ClientConnections {
 
   /** The open connection to a server. */
   to(address: string, lane = ''): ClientConnection | undefined {
-    const connection = this.#attemptsTo(address).find((attempt) => attempt.lane === lane)?.connection;
+    const connection = this.#attempts
+      .get(address)
+      ?.values()
+      .find((attempt) => attempt.lane === lane)?.connection;
     return connection?.isOpen ? connection : undefined;
   }
 

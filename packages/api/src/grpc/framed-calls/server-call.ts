@@ -9,7 +9,7 @@ import { decode } from '../codec.js';
 import type { Failures } from '../failures.js';
 import { respond, type ServedMethod } from '../handlers.js';
 import { once } from '../incoming.js';
-import { type LargeMessages, largeMessageMs, noSpace, tooSlow } from '../large-messages.js';
+import { type LargeMessages, largeMessageMs, noSpace, smallBytesMax, tooSlow } from '../large-messages.js';
 import { type MessageSink, Outgoing } from '../outgoing.js';
 import { type ErrorTrailer, fromTrailer, statusBytesOf } from '../trailer.js';
 import { type CallFrames, frameKinds, framesOf, malformed } from './call-frames.js';
@@ -26,6 +26,8 @@ export interface ServerConnection {
   readonly certificate: PeerCertificate | undefined;
   /** Its open calls, by their numbers. */
   readonly open: Map<number, ServerCall>;
+  /** Call this after the last frame of a call. */
+  readonly onCallEnd: () => void;
 }
 
 export interface ServerCallInit {
@@ -33,6 +35,7 @@ export interface ServerCallInit {
   readonly path: string;
   readonly served: ServedMethod;
   readonly messageBytesMax: number;
+  readonly timeoutMs: number | undefined;
 }
 
 export interface ServerCallComponents {
@@ -49,6 +52,7 @@ export class ServerCall implements MessageSink {
   readonly #call: OpenCall;
   readonly #requests: Inbox;
   #unsentMessages = 0;
+  #timeout: NodeJS.Timeout | undefined;
 
   constructor(init: ServerCallInit, connection: ServerConnection, components: ServerCallComponents) {
     const { socket, frames, peer, certificate } = connection;
@@ -56,21 +60,30 @@ export class ServerCall implements MessageSink {
     this.#connection = connection;
     this.#with = components;
     const onLarge = (bytes: number): (() => void) => this.#admitLarge(bytes);
-    this.#requests = new Inbox({ messageBytesMax: init.messageBytesMax, onLarge }, frames);
-    this.#call = components.calls.open(init.path, true, {
+    const isStream = init.served.method.requestStream;
+    // An inbox counts a large message only until it is read, but a unary handler keeps it.
+    const messageBytesMax = isStream ? init.messageBytesMax : Math.min(init.messageBytesMax, smallBytesMax);
+    this.#requests = new Inbox({ messageBytesMax, onLarge }, frames);
+    const deadlineMs = Date.now() + (init.timeoutMs ?? Number.POSITIVE_INFINITY);
+    this.#call = components.calls.open(init.path, isStream, {
       isFramed: true,
       connection: () => socket,
       bytesReceived: () => socket.bytesRead,
       peer: () => peer,
       certificate: () => certificate,
-      deadlineMs: () => Number.POSITIVE_INFINITY,
+      deadlineMs: () => deadlineMs,
       fail: (trailer) => this.#finish(trailer),
       release: () => {},
     });
   }
 
   begin(metadata: Metadata): void {
-    this.#connection.open.set(this.#init.number, this);
+    const { number, timeoutMs } = this.#init;
+    this.#connection.open.set(number, this);
+    if (timeoutMs !== undefined) {
+      const late = (): void => this.#call.end(new ApiError('DEADLINE_EXCEEDED', 'no response before the deadline'));
+      this.#timeout = setTimeout(late, timeoutMs).unref();
+    }
     this.#call.begin(metadata, () => void this.#call.handle((context) => this.#serve(context)));
   }
 
@@ -88,7 +101,9 @@ export class ServerCall implements MessageSink {
 
   /** The client has cancelled the call, or its connection has closed. */
   cancel(): void {
-    if (this.#leave()) this.#call.finish('CANCELLED', undefined);
+    if (!this.#leave()) return;
+    this.#call.finish('CANCELLED', undefined);
+    this.#connection.onCallEnd();
   }
 
   get writableNeedDrain(): boolean {
@@ -126,7 +141,12 @@ export class ServerCall implements MessageSink {
     const responses = new Outgoing(this, method.responseType);
     const succeed = (): void => this.end();
     const fail = (thrown: unknown): void => this.#call.end(this.#with.failures.errorOfHandler(context, thrown));
-    return respond(context, responses, () => handler(requests, context, responses), { succeed, fail });
+    const answerFirst = async (): Promise<void> => {
+      for await (const request of requests) return await responses.write(await handler(request, context));
+      throw malformed('a request', 'the end');
+    };
+    const run = method.requestStream ? () => handler(requests, context, responses) : answerFirst;
+    return respond(context, responses, run, { succeed, fail });
   }
 
   /** @throws the error with which the call has ended */
@@ -160,11 +180,13 @@ export class ServerCall implements MessageSink {
     if (!this.#leave()) return;
     this.#connection.frames.send(frameKinds.status, this.#init.number, trailer && statusBytesOf(trailer));
     this.#call.finish(grpcCodeName(trailer?.code ?? 0), trailer && fromTrailer(trailer));
+    this.#connection.onCallEnd();
   }
 
   /** @returns false if the call has ended before */
   #leave(): boolean {
     const { open } = this.#connection;
+    clearTimeout(this.#timeout);
     return open.get(this.#init.number) === this && open.delete(this.#init.number);
   }
 }

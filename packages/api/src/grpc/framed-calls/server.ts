@@ -6,20 +6,21 @@ import { encodeStatus, toStatus } from '../../status.js';
 import { stopping } from '../calls.js';
 import type { Connections } from '../connections.js';
 import type { ServedMethod } from '../handlers.js';
-import { type Limits, pingEveryMs } from '../limits.js';
-import { CallFrames, callsProtocol, frameKinds, malformed } from './call-frames.js';
+import { type Limits, pingEveryMs, timerMsMax } from '../limits.js';
+import { CallFrames, callsProtocol, frameKinds, malformed, timeoutHeader, unaryRevision } from './call-frames.js';
 import { ServerCall, type ServerCallComponents, type ServerConnection } from './server-call.js';
 
 export interface FramedCallsServerComponents extends ServerCallComponents {
   readonly connections: Pick<Connections, 'takeSpare'>;
 }
 
-/** Serves the bidirectional methods of a server on framed connections. */
+/** Serves the unary and bidirectional methods of a server on framed connections. */
 export class FramedCallsServer {
   readonly #limits: Required<Limits>;
   readonly #with: FramedCallsServerComponents;
   readonly #methods = new Map<string, ServedMethod>();
-  readonly #open = new Set<CallFrames>();
+  readonly #open = new Set<ServerConnection>();
+  #isStopping = false;
 
   constructor(limits: Required<Limits>, components: FramedCallsServerComponents) {
     this.#limits = limits;
@@ -27,7 +28,8 @@ export class FramedCallsServer {
   }
 
   add(path: string, served: ServedMethod): void {
-    if (served.method.requestStream) this.#methods.set(path, served);
+    const { requestStream, responseStream } = served.method;
+    if (requestStream === responseStream) this.#methods.set(path, served);
   }
 
   /** A client whose connection is closed before the `hello` uses gRPC instead. */
@@ -36,9 +38,10 @@ export class FramedCallsServer {
     else socket.destroy();
   }
 
-  /** Closes all connections. End their calls first. */
+  /** Closes each connection when its calls have ended. */
   stop(): void {
-    for (const frames of this.#open) frames.close(stopping());
+    this.#isStopping = true;
+    for (const connection of this.#open) connection.onCallEnd();
   }
 
   /** Never throws. */
@@ -49,11 +52,16 @@ export class FramedCallsServer {
       unreadBytesMax: this.#limits.streamWindowBytes,
     });
     const open = new Map<number, ServerCall>();
-    this.#open.add(frames);
+    const connection: ServerConnection = {
+      ...{ socket, frames, open, peer: `${socket.remoteAddress}:${socket.remotePort}` },
+      certificate: socket instanceof TLSSocket ? socket.getPeerCertificate() : undefined,
+      onCallEnd: () => {
+        if (this.#isStopping && open.size === 0) frames.close(stopping());
+      },
+    };
+    this.#open.add(connection);
     try {
-      const certificate = socket instanceof TLSSocket ? socket.getPeerCertificate() : undefined;
-      const connection = { socket, frames, peer: `${socket.remoteAddress}:${socket.remotePort}`, certificate, open };
-      frames.send(frameKinds.hello, 0, Buffer.from(callsProtocol));
+      frames.send(frameKinds.hello, unaryRevision, Buffer.from(callsProtocol));
       await frames.receive((kind, number, body) => {
         if (kind === frameKinds.open) this.#begin(connection, number, body);
         // Frames may cross the end of their call.
@@ -62,7 +70,7 @@ export class FramedCallsServer {
     } catch (thrown) {
       frames.close(this.#with.failures.errorOf(callsProtocol, thrown));
     }
-    this.#open.delete(frames);
+    this.#open.delete(connection);
     for (const call of open.values()) call.cancel();
   }
 
@@ -76,11 +84,12 @@ export class FramedCallsServer {
       throw new ApiError('OVERLOADED', `more than ${sessionMemoryMb} MB of responses wait for this client`);
     }
     const { path, metadata } = headersIn(body, this.#limits);
+    const timeoutMs = timeoutIn(metadata);
     const served = this.#methods.get(path);
     if (served === undefined) {
       const error = new ApiError('UNIMPLEMENTED', `${path} is not served on framed connections`);
       frames.send(frameKinds.status, number, encodeStatus(toStatus(error)));
-    } else new ServerCall({ number, path, served, messageBytesMax }, connection, this.#with).begin(metadata);
+    } else new ServerCall({ number, path, served, messageBytesMax, timeoutMs }, connection, this.#with).begin(metadata);
   }
 }
 
@@ -97,4 +106,12 @@ function headersIn(body: Buffer, { headerBytesMax, headersMax }: Limits): { path
   } catch {
     throw malformed(`a JSON array with a method's path and at most ${headersMax} headers`, 'other bytes');
   }
+}
+
+/** @throws ApiError `MALFORMED_MESSAGE` */
+function timeoutIn(metadata: Metadata): number | undefined {
+  const [text] = metadata.get(timeoutHeader);
+  if (text === undefined) return undefined;
+  if (/^\d{1,10}$/.test(`${text}`)) return Math.min(Number(text), timerMsMax);
+  throw malformed(`whole milliseconds in the header ${timeoutHeader}`, 'other text');
 }
