@@ -3,7 +3,7 @@
  * tree. Each is built or downloaded once.
  */
 import { execFile } from 'node:child_process';
-import { createHash } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import { existsSync, rmSync } from 'node:fs';
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
@@ -138,7 +138,8 @@ export async function cached(name: string, what: string, fill: (directory: strin
   const directory = join(cacheDirectory, name);
   if (existsSync(directory)) return directory;
   console.error(`${what}, once, into ${directory}`);
-  const draft = `${directory}.${process.pid}`;
+  // The sides of a benchmark may prepare the same tool at the same time.
+  const draft = `${directory}.${randomUUID()}`;
   const removeDraft = (): void => rmSync(draft, { recursive: true, force: true });
   process.on('exit', removeDraft);
   try {
