@@ -22,7 +22,7 @@ it('a letter that was passed on does not reach a log that has taken the name mea
       sent.push(logV1.AppendRequest.encode(action.value).finish()),
     [Symbol.asyncIterator]: () => ({ next: () => new Promise(() => {}) }),
   };
-  const forwarding = { open: () => ({ channel: { client: () => ({ appendMany: () => stream }) } }) };
+  const forwarding = { openStream: () => ({ channel: { client: () => ({ appendMany: () => stream }) } }) };
   const first = brokerWith({ logs, forwarding });
   void first.session(caller).append(call, encodeBatch([{ value: Buffer.from('tea') }]));
   await expect.poll(() => sent.length).toBe(1);

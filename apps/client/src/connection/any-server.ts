@@ -12,6 +12,8 @@ export interface Condition {
 
 export interface CallTimeout {
   readonly timeoutMs: number;
+  /** See `CallSettings`. */
+  readonly framedTo?: string;
 }
 
 export interface AnyServerOptions<C = Condition> {
@@ -60,7 +62,9 @@ export async function askAnyServer<T, C extends object = Condition>(
   const isPatient = scope.init.isPatient && options.deadlineMs === undefined;
   const backoff = new Backoff(random);
   let attemptEndMs = isShortRead ? clock.monotonicMs() + deadlineMs / 3 : endMs;
-  const timeLeft = (): CallTimeout => ({ timeoutMs: Math.max(attemptEndMs - clock.monotonicMs(), 1) });
+  // A crowded server closes framed connections, also in the middle of a call.
+  const route = isRepeatable ? {} : { framedTo: '' };
+  const timeLeft = (): CallTimeout => ({ ...route, timeoutMs: Math.max(attemptEndMs - clock.monotonicMs(), 1) });
   let condition = readCondition === undefined ? ({} as C) : undefined;
   const attempt = async (): Promise<T> => {
     condition ??= await readCondition!(timeLeft());

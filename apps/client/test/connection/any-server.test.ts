@@ -100,3 +100,14 @@ test('blames the other calls, not the nodes, if a call has only waited for its t
   expect(message).toContain('make fewer calls at a time');
   expect(message).not.toContain('majority');
 });
+
+test('keeps a call that cannot be repeated off frames, which a crowded server may close', async () => {
+  const clock = new VirtualClock();
+  const connections = { requestStarts: new CallStarts(clock) };
+  const scope = { init: { deadlineMs: 1000 }, components: { clock, random }, connections };
+  const settingsOf = (isRepeatable: boolean) => askAnyServer(scope as never, async (how) => how, { isRepeatable });
+  expect([await settingsOf(true), await settingsOf(false)]).toEqual([
+    { timeoutMs: 1000 },
+    { timeoutMs: 1000, framedTo: '' },
+  ]);
+});

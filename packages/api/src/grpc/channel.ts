@@ -71,8 +71,14 @@ export class ApiChannel {
         signal: this.#closing.signal,
         isSecure: credentials._isSecure(),
         errors: this.#errors,
-        onConnected: (address, close) => framed.onConnected(address, close),
-        isAwaited: (address) => framed.isConnecting(address),
+        // grpc-js reports the resolved address, while frames may go to the target by its name.
+        onConnected: (address, close) => {
+          const ends = [address, init.target].map((name) => framed.onConnected(name, close));
+          return () => {
+            for (const end of ends) end();
+          };
+        },
+        isAwaited: (address) => framed.isConnecting(address) || framed.isConnecting(init.target),
       });
     }
     this.#caller = {

@@ -36,7 +36,7 @@ export interface CallSettings {
   /**
    * The `host:port` that the call goes to. A unary or bidirectional call then uses the connection
    * of `ApiChannel.connectFrames` if that can take it, and otherwise gRPC. The calls on it share
-   * one window. So a call that is not read holds up the others.
+   * one window. So a call that is not read holds up the others. Empty: always gRPC.
    */
   readonly framedTo?: string;
   /** Any name. Each lane has a framed connection of its own, so its calls hold up no other lane. */

@@ -88,6 +88,11 @@ export class Connections {
     return true;
   }
 
+  /** A spare connection no longer gives way. */
+  keep(socket: Socket): void {
+    this.#spare.delete(socket);
+  }
+
   get #isCrowded(): boolean {
     return this.#sockets.size > this.#clients.connectionsMax / 2;
   }

@@ -3,6 +3,7 @@ import { type AddressInfo, connect, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { ConnectionLimit } from '@commitlog/runtime';
 import { describe, expect, it, vi } from 'vitest';
+import { forwardedHeaders } from '../../src/grpc/forwarded.js';
 import {
   CallFrames,
   callsPreface,
@@ -278,17 +279,30 @@ describe('a framed call', () => {
 });
 
 describe('a framed connection', () => {
-  it('is not used again after the connection of gRPC has ended', async () => {
-    const { server, calls } = await setUp();
-    const proxy = await proxyTo(server.port);
-    const channel = openChannel(proxy.target);
+  it('stays open for the calls that a node forwards, although clients need the room', async () => {
+    const { append, target, calls, channel } = await setUp(echo, { connectionsMax: 4 });
     await channel.connect(120_000);
-    await exchange(await connectAndAppend(channel, proxy.target));
-    proxy.sockets[0]!.destroy();
-    await eventually(() => proxy.sockets[2]!.readableEnded || proxy.sockets[2]!.destroyed, 'it is closed');
-    await exchange(await connectAndAppend(channel, proxy.target));
-    expect(calls.map(({ isFramed }) => isFramed)).toEqual([true, true]);
+    const call = append({ metadata: forwardedHeaders({ subject: 'alice', times: 1 }) });
+    await eventually(() => calls.length === 1, 'it has begun');
+    await logClient(target).produce(produceRequest('tea'));
+    expect(await exchange(call, 'tea')).toEqual(['tea']);
   });
+
+  it.each(['127.0.0.1', 'localhost'])(
+    'is not used again after the connection of gRPC to %s has ended',
+    async (host) => {
+      const { server, calls } = await setUp();
+      const proxy = await proxyTo(server.port);
+      proxy.target = proxy.target.replace('127.0.0.1', host);
+      const channel = openChannel(proxy.target);
+      await channel.connect(120_000);
+      await exchange(await connectAndAppend(channel, proxy.target));
+      proxy.sockets[0]!.destroy();
+      await eventually(() => proxy.sockets[2]!.readableEnded || proxy.sockets[2]!.destroyed, 'it is closed');
+      await exchange(await connectAndAppend(channel, proxy.target));
+      expect(calls.map(({ isFramed }) => isFramed)).toEqual([true, true]);
+    },
+  );
 
   it("lets a call pass another one's backlog, which a cancellation drops", async () => {
     const order: string[] = [];
@@ -456,6 +470,27 @@ describe('a unary call on frames', () => {
     const stopped = server.stop();
     answer.resolve({ offset: 7n });
     expect(await produced).toEqual({ offset: 7n });
+    await stopped;
+  });
+
+  it('sends all answers to a slow client before a stopping server closes the connection', async () => {
+    const answer = Promise.withResolvers<logV1.ConsumeResponse>();
+    const { server, calls } = await setUp({ consume: () => answer.promise });
+    const proxy = await proxyTo(server.port);
+    const channel = openChannel(proxy.target);
+    await channel.connectFrames(proxy.target);
+    const request = logV1.ConsumeRequest.fromPartial({});
+    const consume = () => channel.client(logV1.LogDefinition).consume(request, { framedTo: proxy.target });
+    const responses = Promise.all(Array.from({ length: 30 }, consume));
+    await eventually(() => calls.length === 30, 'they have begun');
+    const [client, upstream] = proxy.sockets as [Socket, Socket];
+    upstream.unpipe().pause();
+    const stopped = server.stop(120_000);
+    answer.resolve({ record: logV1.Record.fromPartial({ value: Buffer.alloc(900_000) }) });
+    await eventually(() => calls.every(({ outcome }) => outcome !== undefined), 'the handlers have answered');
+    // The delay is the fault: it exceeds the time for which a closed connection lingers.
+    setTimeout(() => upstream.pipe(client), 1000);
+    expect(await responses).toHaveLength(30);
     await stopped;
   });
 

@@ -6,6 +6,7 @@ import { grpcCodeName } from '../../grpc-code.js';
 import type { CallContext } from '../call-context.js';
 import type { Calls, OpenCall } from '../calls.js';
 import { decode } from '../codec.js';
+import type { Connections } from '../connections.js';
 import type { Failures } from '../failures.js';
 import { respond, type ServedMethod } from '../handlers.js';
 import { once } from '../incoming.js';
@@ -26,7 +27,9 @@ export interface ServerConnection {
   readonly certificate: PeerCertificate | undefined;
   /** Its open calls, by their numbers. */
   readonly open: Map<number, ServerCall>;
-  /** Call this after the last frame of a call. */
+  /** Number of ended unary calls whose status has not been passed to the network. */
+  unsentAnswers: number;
+  /** Call this when one of the two counts has fallen. */
   readonly onCallEnd: () => void;
 }
 
@@ -40,6 +43,7 @@ export interface ServerCallInit {
 
 export interface ServerCallComponents {
   readonly calls: Calls;
+  readonly connections: Pick<Connections, 'keep'>;
   readonly failures: Failures;
   readonly largeMessages: LargeMessages;
 }
@@ -135,7 +139,9 @@ export class ServerCall implements MessageSink {
 
   #serve(context: CallContext): Promise<void> {
     const { method, handler } = this.#init.served;
-    const { signal } = context;
+    const { signal, timesForwarded } = context;
+    // Not every forwarded append can be repeated, so clients must not displace its connection.
+    if (timesForwarded > 0) this.#with.connections.keep(this.#connection.socket);
     signal.addEventListener('abort', () => this.#requests.drop(signal.reason), { once: true });
     const requests = once(() => this.#requests.read((bytes) => this.#admitRequest(bytes, signal)));
     const responses = new Outgoing(this, method.responseType);
@@ -178,9 +184,16 @@ export class ServerCall implements MessageSink {
   /** @param trailer absent for a success */
   #finish(trailer: ErrorTrailer | undefined): void {
     if (!this.#leave()) return;
-    this.#connection.frames.send(frameKinds.status, this.#init.number, trailer && statusBytesOf(trailer));
+    const connection = this.#connection;
+    // A stopping server waits for the answers of unary calls, but not for a stream's slow reader.
+    const answers = this.#call.isStream ? 0 : 1;
+    connection.unsentAnswers += answers;
+    connection.frames.send(frameKinds.status, this.#init.number, trailer && statusBytesOf(trailer), () => {
+      connection.unsentAnswers -= answers;
+      connection.onCallEnd();
+    });
     this.#call.finish(grpcCodeName(trailer?.code ?? 0), trailer && fromTrailer(trailer));
-    this.#connection.onCallEnd();
+    connection.onCallEnd();
   }
 
   /** @returns false if the call has ended before */

@@ -11,7 +11,7 @@ import { CallFrames, callsProtocol, frameKinds, malformed, timeoutHeader, unaryR
 import { ServerCall, type ServerCallComponents, type ServerConnection } from './server-call.js';
 
 export interface FramedCallsServerComponents extends ServerCallComponents {
-  readonly connections: Pick<Connections, 'takeSpare'>;
+  readonly connections: Pick<Connections, 'takeSpare' | 'keep'>;
 }
 
 /** Serves the unary and bidirectional methods of a server on framed connections. */
@@ -53,10 +53,10 @@ export class FramedCallsServer {
     });
     const open = new Map<number, ServerCall>();
     const connection: ServerConnection = {
-      ...{ socket, frames, open, peer: `${socket.remoteAddress}:${socket.remotePort}` },
+      ...{ socket, frames, open, unsentAnswers: 0, peer: `${socket.remoteAddress}:${socket.remotePort}` },
       certificate: socket instanceof TLSSocket ? socket.getPeerCertificate() : undefined,
       onCallEnd: () => {
-        if (this.#isStopping && open.size === 0) frames.close(stopping());
+        if (this.#isStopping && open.size + connection.unsentAnswers === 0) frames.close(stopping());
       },
     };
     this.#open.add(connection);
