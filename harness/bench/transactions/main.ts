@@ -1,6 +1,6 @@
 /**
  * Commits transactions with Kafka's Java client, to Commitlog and to Kafka in turns.
- * docs/benchmarks.md describes the method.
+ * Each transaction has one record for each of three topics. Kafka does not sync.
  *
  *     pnpm bench transactions [FLAGS]
  *

@@ -1,5 +1,9 @@
 /**
- * A worker while keys fail, and with others on its log. docs/benchmarks.md describes the method.
+ * A worker while keys fail, and with others on its log.
+ *
+ * One node runs without TLS. The worker has 200 handlers that wait 1 ms, for a backlog of JSON jobs
+ * with 1,000 keys, each in order. It runs for a second, and is then measured for two. A first round
+ * warms the processes up. Only jobs that succeed count.
  *
  *     pnpm bench workers [--rounds N] [--behind N] [--json]
  *
