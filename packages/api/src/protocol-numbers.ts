@@ -18,6 +18,8 @@ export const protocolNumbers = {
   pausedGroups: 19,
   /** Logs whose leader delivers their records into another log when they are due. */
   schedules: 19,
+  /** Logs whose content type or time to live has changed since their creation. */
+  streamChanges: 19,
 } as const;
 
 /**

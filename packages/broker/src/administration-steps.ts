@@ -1,4 +1,3 @@
-import { ApiError } from '@commitlog/api';
 import type { Catalog } from '@commitlog/catalog';
 import type { Page, PageOptions } from './calls/administration-types.js';
 import type { Caller } from './calls/call.js';
@@ -6,6 +5,7 @@ import { withCatalog } from './calls/catalog-errors.js';
 import { deletedPartitions, namesWithDeadLetters, placeOf } from './calls/deleted-logs.js';
 import type { Permissions } from './calls/permissions.js';
 import { namesIn } from './calls/permissions.js';
+import type { JsonChecks } from './requests/json-checks.js';
 import { isPartitioned, type NameOwner } from './routing/name-resolver.js';
 
 /* What the administration of plain and partitioned logs has in common. */
@@ -14,6 +14,7 @@ export interface AdministrationContext {
   readonly caller: Caller;
   readonly permissions: Permissions;
   readonly catalog: Catalog;
+  readonly jsonChecks: Pick<JsonChecks, 'change'>;
 }
 
 /** Number of logs on a page, by default and at most. */
@@ -43,9 +44,4 @@ export async function requireRenaming(context: AdministrationContext, deleted: N
   const logs = isPartitioned(deleted) ? await deletedPartitions(deleted, catalog) : [deleted];
   permissions.requireRenaming(await namesWithDeadLetters(logs, catalog));
   for (const log of logs) await permissions.requireSourceOf(log, catalog);
-}
-
-export function createdAgain(name: string): ApiError {
-  const message = `the log "${name}" has another id, because it was created again: look it up again`;
-  return new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
 }

@@ -16,6 +16,7 @@ import { LogReader, type LogReaderComponents } from './reads/log-reader.js';
 import { StrayKeys } from './reads/stray-keys.js';
 import { TimeSearches } from './reads/time-searches.js';
 import { Admission } from './requests/admission.js';
+import { JsonChecks } from './requests/json-checks.js';
 import { LogMarkers } from './requests/log-markers.js';
 import { LogRequests } from './requests/log-requests.js';
 import { OpenAttempts } from './requests/open-attempts.js';
@@ -54,7 +55,7 @@ export interface BrokerComponents
 export class Broker {
   /** What each subject has used of its quotas. */
   readonly rates: Rates;
-  /** Deliver the scheduled records. Tell them of changes of the catalog and of leaders. */
+  /** Deliver the scheduled records. Tell them of changes of leaders. */
   readonly schedulers: Schedulers;
   readonly #parts: SessionComponents;
   readonly #uses: StreamUses;
@@ -98,6 +99,12 @@ export class Broker {
     };
   }
 
+  /** Call this for each log that changes in the catalog. */
+  noteLog(log: CatalogLog): void {
+    this.schedulers.note(log);
+    this.#uses.note(log);
+  }
+
   /** Opens a session for a connection, a stream or a single request. That needs no I/O. */
   session(caller: Caller): Session {
     return new Session(caller, this.#parts);
@@ -128,6 +135,11 @@ export class Broker {
   /** Searches a partition for misplaced keys, for another node. Checks no permission. */
   checkKeys(call: Call, fromOffset: number, caller: Caller): Promise<CheckedKeys> {
     return this.#strayKeys.check(call, fromOffset, caller);
+  }
+
+  /** Makes a log that has become one of JSON refuse other values, for another node. */
+  fenceJson(call: Call, caller: Caller): Promise<void> {
+    return new JsonChecks(this.#parts).fence(call, caller);
   }
 
   /** The offsets of a partition's tombstones that hide a value in another partition. */

@@ -12,10 +12,11 @@ import {
 } from '@commitlog/catalog';
 import type { ArchiveStatus, ServedLog, TrimOptions } from '@commitlog/replicated-log';
 import { type Clock, hasErrorCode } from '@commitlog/runtime';
-import { type AdministrationContext, createdAgain, pageLogs, pageOf, requireRenaming } from './administration-steps.js';
+import { type AdministrationContext, pageLogs, pageOf, requireRenaming } from './administration-steps.js';
 import type {
   Condition,
   Deletion,
+  Existence,
   ListOptions,
   MeantLog,
   Naming,
@@ -31,16 +32,17 @@ import type { Compacting, CompactOptions, LogInfo } from './calls/read-types.js'
 import { partitionedAdministration } from './partitioned-administration.js';
 import type { LogReader } from './reads/log-reader.js';
 import { blockingOf } from './reads/stable-end.js';
+import { JsonChecks } from './requests/json-checks.js';
 import { withApiErrors } from './routing/errors.js';
 import type { LogRouter } from './routing/log-router.js';
-import { missingLog } from './routing/missing-log.js';
+import { createdAgain, missingLog } from './routing/missing-log.js';
 import { isPartitioned, type NameOwner } from './routing/name-resolver.js';
 import type { Logs } from './routing/routes.js';
 
 export interface LogAdministrationComponents {
   readonly logs: Pick<Logs, 'catalog'>;
   readonly router: Pick<LogRouter, 'read' | 'lead'>;
-  readonly reader: Pick<LogReader, 'bounds'>;
+  readonly reader: Pick<LogReader, 'bounds' | 'read'>;
   readonly clock: Clock;
 }
 
@@ -104,10 +106,15 @@ export class LogAdministration {
     settings: Partial<LogSettings> = {},
     purpose: LogPurpose = {},
     naming: Naming = {},
-  ): Promise<CatalogLog> {
+  ): Promise<CatalogLog & Existence> {
     const name = this.#permissions.require('admin', log);
-    const options = { ...naming, mayReplacePartition: true, signal: this.#caller.signal };
-    return await withCatalog(() => this.#catalog.create(name, settings, purpose, options), name);
+    let isNew = false;
+    const onCreate = (): void => {
+      isNew = true;
+    };
+    const options = { ...naming, mayReplacePartition: true, signal: this.#caller.signal, onCreate };
+    const created = await withCatalog(() => this.#catalog.create(name, settings, purpose, options), name);
+    return isNew ? created : { ...created, existed: true };
   }
 
   /** One page of the logs that the caller may use. */
@@ -186,7 +193,24 @@ export class LogAdministration {
   async change(log: string, settings: Partial<LogSettings>, condition: Condition = {}): Promise<CatalogLog> {
     const name = this.#permissions.require('admin', log);
     const options = { ...condition, signal: this.#caller.signal };
-    return await this.#withLog(name, (catalog) => catalog.change(name, settings, options));
+    const { contentType, unchangedSince, signal } = options;
+    let id: string | undefined;
+    const logs = async (): Promise<readonly CatalogLog[]> => {
+      const { log: found } = await this.describe(name);
+      id ??= found.id;
+      if (found.id !== id) throw createdAgain(name);
+      return [found];
+    };
+    const change = {
+      contentType,
+      logs,
+      applyType: () =>
+        this.#withLog(name, (catalog) => catalog.change(name, {}, { contentType, unchangedSince, signal })),
+      undo: (former: string) =>
+        logs().then(() => this.#withLog(name, (catalog) => catalog.change(name, {}, { contentType: former }))),
+      apply: () => this.#withLog(name, (catalog) => catalog.change(name, settings, options)),
+    };
+    return await this.#context.jsonChecks.change(change, this.#caller);
   }
 
   /**
@@ -324,7 +348,8 @@ export class LogAdministration {
   }
 
   get #context(): AdministrationContext {
-    return { caller: this.#caller, permissions: this.#permissions, catalog: this.#catalog };
+    const jsonChecks = new JsonChecks(this.#with);
+    return { caller: this.#caller, permissions: this.#permissions, catalog: this.#catalog, jsonChecks };
   }
 
   get #catalog(): Catalog {

@@ -1,12 +1,12 @@
 import { ApiError, requireLogName } from '@commitlog/api';
 import type { PartitionedEntry, PartitionedLog, WantedGrowth } from '@commitlog/catalog';
 import { copyAdvice, partitionedNameOf, partitionNames } from '@commitlog/catalog';
-import { type AdministrationContext, createdAgain, pageOf, requireRenaming } from './administration-steps.js';
+import { type AdministrationContext, pageOf, requireRenaming } from './administration-steps.js';
 import type { MeantLog, PartitionedAdministration } from './calls/administration-types.js';
 import { withCatalog } from './calls/catalog-errors.js';
 import { deletedPartitioned } from './calls/deleted-logs.js';
 import { namesIn } from './calls/permissions.js';
-import { missingPartitioned } from './routing/missing-log.js';
+import { createdAgain, missingPartitioned } from './routing/missing-log.js';
 
 /** Creates, describes, changes, grows and deletes partitioned logs for one caller. */
 export function partitionedAdministration(context: AdministrationContext): PartitionedAdministration {
@@ -24,15 +24,17 @@ export function partitionedAdministration(context: AdministrationContext): Parti
     find: (name, options) => withCatalog(() => partitioned.find(name, options)),
     require: (action, log) => permissions.requireAll(action, log),
     open: (log, wanted, naming) =>
-      withName(log, (name) => {
+      withName(log, async (name) => {
         const all = { name, count: wanted.count };
         // First, so that the answer does not tell whether the logs exist.
         if (!namesIn(all).some((each) => permissions.may('any', each))) throw permissions.unusable(name);
-        return partitioned.open(name, wanted, {
-          ...naming,
-          signal,
-          onCreate: () => permissions.requireAll('admin', all),
-        });
+        let isNew = false;
+        const onCreate = (): void => {
+          permissions.requireAll('admin', all);
+          isNew = true;
+        };
+        const opened = await partitioned.open(name, wanted, { ...naming, signal, onCreate });
+        return isNew ? opened : { ...opened, existed: true };
       }),
     createForAppend: (log, wanted) =>
       withName(log, (name) => {
@@ -51,7 +53,18 @@ export function partitionedAdministration(context: AdministrationContext): Parti
       }),
     list: (options) => pageOf(context, partitioned.list(options), options),
     change: (log, settings, condition) =>
-      withName(log, async (name) => partitioned.change(await administeredId(name), settings, { ...condition, signal })),
+      withName(log, async (name) => {
+        const id = await administeredId(name);
+        const { contentType, unchangedSince } = condition ?? {};
+        const change = {
+          contentType,
+          logs: async () => (await partitionsOf(context, name)).logs.filter((each) => each !== undefined),
+          applyType: () => partitioned.change(id, {}, { contentType, unchangedSince, signal }),
+          undo: (former: string) => partitioned.change(id, {}, { contentType: former }),
+          apply: () => partitioned.change(id, settings, { ...condition, signal }),
+        };
+        return await context.jsonChecks.change(change, caller);
+      }),
     grow: (log, wanted) => withName(log.name, (name) => grow(context, { ...log, name }, wanted)),
     count: (log) =>
       withName(log, async (name) => {

@@ -26,6 +26,7 @@ import {
 import { Lookup, type LookupComponents } from './logs/lookup.js';
 import { urgentPurge } from './logs/purges.js';
 import { ScheduleLogs } from './logs/schedule-logs.js';
+import { hasStream, requireStreamChange, withStreamChange } from './logs/stream-change.js';
 import { undeletion } from './logs/undeletion.js';
 import { PartitionedLogs } from './partitioned/partitioned-logs.js';
 import { CatalogError, conflict, notFound } from './records/catalog-error.js';
@@ -42,6 +43,7 @@ import {
   prefixes,
   putLog,
   readEntry,
+  readSchedule,
   type StoredEntry,
   servedEntry,
   textOf,
@@ -208,6 +210,7 @@ export class SystemCatalog implements Catalog {
       ...(deadLettersOf !== undefined && { deadLettersOf }),
     };
     const { entry, isNew } = await this.#creation.open(wanted, options);
+    if (isNew) options.onCreate?.();
     return isNew ? entry.log : existing(entry.log, settings, purpose);
   }
 
@@ -244,6 +247,7 @@ export class SystemCatalog implements Catalog {
   async change(name: string, settings: Partial<LogSettings>, options: ChangeOptions = {}): Promise<CatalogLog> {
     refuseSchedule(name);
     requireSettings(settings);
+    requireStreamChange(options, this.#with.features);
     if (settings.compaction !== undefined) refuseDefault(name, `it cannot become compacted, so ${copyAdvice(name)}`);
     if (settings.archive !== undefined) refuseDefault(name, 'it cannot have an archive, so use another log');
     refuseDefault(name, 'change it with the settings of the nodes');
@@ -252,14 +256,17 @@ export class SystemCatalog implements Catalog {
       const { log } = stored;
       if (isChanged(stored, options)) {
         // Many workers may ask for the same settings at once.
-        if (hasSettings(log.settings, settings)) return { result: log };
+        if (hasSettings(log.settings, settings) && hasStream(log, options)) return { result: log };
         throw conflict(name, options);
       }
       // Write even if the settings are equal, so that late copies of this request find a conflict.
-      const changed = { ...log, settings: changedSettings(log, settings, options) };
-      if (becomesCompacted(log, settings)) await requireCompactable(log, this.#store);
+      const changed = withStreamChange({ ...log, settings: changedSettings(log, settings, options) }, options, {
+        hasSchedule: (await readSchedule(this.#store, log)) !== undefined,
+        nowMs: this.#with.clock.wallMs(),
+      });
+      if (becomesCompacted(log, settings)) await requireCompactable(changed, this.#store);
       if (startsArchiving(settings, log.settings)) await this.#with.requireBucket?.();
-      const ofLetters = await this.#deadLetterLogs.retentionChange(log, changed.settings.retention);
+      const ofLetters = await this.#deadLetterLogs.change(log, changed);
       const ofSchedule = await this.#scheduleLogs.change(log, changed.settings.replicas);
       return {
         result: changed,

@@ -15,6 +15,7 @@ export { copyAdvice, defaultSettings } from './logs/log-settings.js';
 export { searchNames } from './logs/name-search.js';
 export { partitionNames } from './logs/partitions.js';
 export { scheduleObstacleOf } from './logs/schedule-logs.js';
+export { isFencedForJson, withJsonFence } from './logs/stream-change.js';
 export { RestoredReplicas } from './offline/restored-replicas.js';
 export { logsIn } from './offline/stored-logs.js';
 export { keyPlacementOf, refusesMisplacedKeys, withKeyFence } from './partitioned/key-placement.js';

@@ -423,7 +423,7 @@ export class ClusterNode implements ClientServices {
           wakeup.ring();
           this.broker.schedulers.checkSoon();
         },
-        onLog: (changed) => this.broker.schedulers.note(changed),
+        onLog: (changed) => this.broker.noteLog(changed),
         isClockTrusted: () => clocks.isTrusted,
         nodeCompaction: {
           onRun: (outcome, compacted) => {

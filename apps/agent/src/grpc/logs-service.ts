@@ -9,7 +9,8 @@ import type { AddressOf } from './listener.js';
 import { described, describedPartitioned } from './log-descriptions.js';
 import type { LogSizes } from './log-sizes.js';
 import type { QuotaHandlers } from './quota-handlers.js';
-import { chosenPlacementOf, settingsOf, wantedRestoreOf } from './settings-messages.js';
+import { chosenPlacementOf, settingsOf, ttlSecondsOf, wantedRestoreOf } from './settings-messages.js';
+import { streamHandlers } from './stream-handlers.js';
 
 export interface LogsServiceComponents extends CreateTokenComponents, CutHandlersComponents {
   readonly broker: Pick<Broker, 'session' | 'throttle'>;
@@ -34,7 +35,7 @@ export function logsService(components: LogsServiceComponents): Handlers<typeof 
     async createLog(request, context) {
       const { log, force: isForced } = request;
       const created = await logsOf(context).create(log, settingsOf(request), purposeOf(request), { isForced });
-      return { log: described(created) };
+      return { log: described(created), existed: created.existed };
     },
 
     async listLogs(request, context) {
@@ -62,10 +63,10 @@ export function logsService(components: LogsServiceComponents): Handlers<typeof 
     },
 
     async changeLog(request, context) {
-      const { log, unchangedSince, enablesCompaction } = request;
-      return {
-        log: described(await logsOf(context).change(log, settingsOf(request), { unchangedSince, enablesCompaction })),
-      };
+      const { log, unchangedSince, enablesCompaction, contentType, ttlMs } = request;
+      const ttlSeconds = ttlMs === undefined ? undefined : ttlMs === 0n ? null : ttlSecondsOf(ttlMs);
+      const options = { unchangedSince, enablesCompaction, contentType, ttlSeconds };
+      return { log: described(await logsOf(context).change(log, settingsOf(request), options).catch(withLeader)) };
     },
 
     async deleteLog(request, context) {
@@ -125,8 +126,8 @@ export function logsService(components: LogsServiceComponents): Handlers<typeof 
     async createPartitionedLog(request, context) {
       const { name, partitions: count, hash, contentType, refusesOrdinaryLogs, force: isForced } = request;
       const wanted = { count, hash, contentType, refusesOrdinaryLogs, settings: settingsOf(request) };
-      const { partitioned, logs } = await logsOf(context).partitioned.open(name, wanted, { isForced });
-      return { partitioned: partitioned && describedPartitioned(partitioned), logs: logs.map(described) };
+      const { partitioned, logs, existed } = await logsOf(context).partitioned.open(name, wanted, { isForced });
+      return { partitioned: partitioned && describedPartitioned(partitioned), logs: logs.map(described), existed };
     },
 
     async adoptPartitions({ name, partitions: count, hash }, context) {
@@ -149,12 +150,10 @@ export function logsService(components: LogsServiceComponents): Handlers<typeof 
     },
 
     async changePartitionedLog(request, context) {
-      const { name, unchangedSince, enablesCompaction } = request;
-      const changed = await logsOf(context).partitioned.change(name, settingsOf(request), {
-        unchangedSince,
-        enablesCompaction,
-        keyPlacement: chosenPlacementOf(request.keyPlacement),
-      });
+      const { name, unchangedSince, enablesCompaction, contentType } = request;
+      const keyPlacement = chosenPlacementOf(request.keyPlacement);
+      const options = { unchangedSince, enablesCompaction, contentType, keyPlacement };
+      const changed = await logsOf(context).partitioned.change(name, settingsOf(request), options).catch(withLeader);
       return { partitioned: describedPartitioned(changed) };
     },
 
@@ -212,6 +211,7 @@ export function logsService(components: LogsServiceComponents): Handlers<typeof 
       return {};
     },
 
+    ...streamHandlers(components),
     ...cutHandlers(components),
     ...components.quotas,
 
@@ -242,6 +242,6 @@ async function compactionStatusOf(
 function purposeOf({ contentType, ttlMs }: logsV1.CreateLogRequest): LogPurpose {
   return {
     ...(contentType !== undefined && { contentType }),
-    ...(ttlMs !== undefined && { ttlSeconds: requireInteger('ttl_ms', ttlMs, 1) / 1000 }),
+    ...(ttlMs !== undefined && { ttlSeconds: ttlSecondsOf(ttlMs) }),
   };
 }

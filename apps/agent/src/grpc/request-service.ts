@@ -9,7 +9,7 @@ type Definition = typeof requestsV1.RequestServiceDefinition;
 
 /** HTTP requests, seals and markers that other nodes pass on. */
 export function requestService(
-  broker: Pick<Broker, 'session' | 'mark' | 'checkKeys'>,
+  broker: Pick<Broker, 'session' | 'mark' | 'checkKeys' | 'fenceJson'>,
   seals: { deliver(request: requestsV1.SealRequest): Promise<boolean> },
 ): Handlers<Definition> {
   return {
@@ -25,6 +25,10 @@ export function requestService(
     },
     checkKeys: ({ log, logId, fromOffset }, context) =>
       broker.checkKeys({ log, logId }, fromOffset, checkedElsewhere(context, log)),
+    fenceJson: async ({ log, logId }, context) => {
+      await broker.fenceJson({ log, logId }, checkedElsewhere(context, log));
+      return {};
+    },
     seal: async (request) => ({ isSealed: await seals.deliver(request) }),
   };
 }

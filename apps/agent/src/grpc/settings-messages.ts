@@ -34,6 +34,11 @@ export function settingsOf({
 }
 
 /** @throws ApiError `INVALID_REQUEST` */
+export function ttlSecondsOf(ttlMs: bigint): number {
+  return requireInteger('ttl_ms', ttlMs, 1) / 1000;
+}
+
+/** @throws ApiError `INVALID_REQUEST` */
 export function chosenPlacementOf(choice: string | undefined): 'any' | 'auto' | undefined {
   if (choice === undefined || choice === 'any' || choice === 'auto') return choice;
   const message = `key_placement: expected any or auto, got ${JSON.stringify(choice.slice(0, 64))}`;

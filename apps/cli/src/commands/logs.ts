@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { archiveAgeSyntax, parseArchiveAge, partitionHashes } from '@commitlog/api';
 import type {
   AdoptOptions,
@@ -63,6 +64,11 @@ interface CreateOptions extends SettingsOptions, NameOptions {
   readonly partitions?: number;
   readonly hash?: PartitionHash;
   readonly ifMissing?: boolean;
+}
+
+interface ChangeOptions extends SettingsOptions, GrowthOptions, Pick<LogChange, 'keyPlacement' | 'contentType'> {
+  /** In ms; `Infinity` without a limit. */
+  readonly ttl?: number;
 }
 
 interface ListOptions extends ConnectionOptions {
@@ -155,9 +161,8 @@ Examples:
           ...(partitions !== undefined && { partitions }),
           ...(ttl !== undefined && ({ ttl: `${ttl}ms` } as const)),
         });
-        const outcome = ifMissing ? `the log "${name}" exists` : `created the log "${name}"`;
-        const text = `${outcome}. To append to it: commitlog produce --log ${name}${log.compaction ? ' --key KEY' : ''}\n`;
-        print({ json: shown(log), text });
+        const text = `${creationText(log)}. To append to it: commitlog produce --log ${name}${log.compaction ? ' --key KEY' : ''}\n`;
+        print({ json: { ...shown(log), existed: log.existed }, text });
       }),
     );
   withConnection(parent.command('adopt', { hidden: true }))
@@ -246,6 +251,16 @@ Examples:
         'with any, a compacted log accepts each key in any partition, and its lookups search all of them; auto undoes that',
       ).choices(['any', 'auto']),
     )
+    .option(
+      '--content-type <type>',
+      'MIME type of the values, for HTTP clients; application/json is refused if a record is not JSON',
+      nonEmpty,
+    )
+    .option(
+      '--ttl <time>',
+      'delete the log after this time without appends and HTTP reads, or unlimited',
+      withClearUnit(timeUnits, limit(duration)),
+    )
     .option('-y, --yes', 'change the log without asking')
     .addHelpText(
       'after',
@@ -254,10 +269,11 @@ Examples:
   commitlog log change orders --retention 7d --max-bytes unlimited
   commitlog log change orders --archive-after 2d
   commitlog log change orders --partitions 16
-  commitlog log change customers --compact`,
+  commitlog log change customers --compact
+  commitlog log change chat/42 --ttl unlimited`,
     )
-    .action(async (name: string, options: SettingsOptions & GrowthOptions & Pick<LogChange, 'keyPlacement'>) => {
-      const { partitions, unordered, keyPlacement } = options;
+    .action(async (name: string, options: ChangeOptions) => {
+      const { partitions, unordered } = options;
       if (unordered && !partitions) throw new CommandError('usage', '--unordered needs --partitions');
       if (partitions)
         await withClient(options, invocation, (client) => confirmGrowth(name, options, client, invocation));
@@ -267,26 +283,7 @@ Examples:
           await confirmCompaction(log, options, invocation);
         });
       }
-      await withChange(options, invocation, async ({ logs }) => {
-        if (!partitions && !keyPlacement && Object.keys(settingsOf(options)).length === 0) {
-          const text =
-            'nothing was changed: give --partitions, --replicas, --retention, --max-bytes, --archive-after, --compact, --min-age, --tombstone-age or --key-placement\n';
-          return print({ json: shown(await logs.describe(name)), text });
-        }
-        const log = await logs.change(name, (before) => ({
-          ...settingsOf(options, before),
-          partitions,
-          unordered,
-          keyPlacement,
-        }));
-        const unconfirmed = partitions && (await awaitGrowth(log, logs, invocation));
-        const count = partitions ? `${some(partitions, 'partition')}, ` : '';
-        const keys = keyPlacement ? `, keys ${keyPlacementText(log)}` : '';
-        print({
-          json: { ...shown(log), ...(unconfirmed && { unconfirmed }) },
-          text: `changed the log "${name}": ${count}${some(log.replicas, 'replica')}, ${kept(log)}${keys}\n`,
-        });
-      });
+      await withChange(options, invocation, ({ logs }) => change(logs, name, options, invocation));
     });
   withConnection(parent.command('delete'))
     .description(
@@ -327,6 +324,57 @@ Examples:
         print({ json: shown(log), text: `the log "${log.name}" is back\n` });
       }),
     );
+}
+
+async function change(logs: Logs, name: string, options: ChangeOptions, invocation: Invocation): Promise<void> {
+  const { partitions, unordered, keyPlacement, contentType, ttl } = options;
+  const { print } = invocation;
+  const before = await logs.describe(name);
+  if (
+    (partitions ?? keyPlacement ?? contentType ?? ttl) === undefined &&
+    Object.keys(settingsOf(options)).length === 0
+  ) {
+    const text =
+      'nothing was changed: give --partitions, --replicas, --retention, --max-bytes, --archive-after, --compact, --min-age, --tombstone-age, --key-placement, --content-type or --ttl\n';
+    return print({ json: { ...shown(before), changed: false }, text });
+  }
+  const log = await logs.change(name, (current) => ({
+    ...settingsOf(options, current),
+    ...{ partitions, unordered, keyPlacement, contentType },
+    ttl: ttl === undefined ? undefined : ttl !== Number.POSITIVE_INFINITY && `${ttl}ms`,
+  }));
+  const unconfirmed = partitions && (await awaitGrowth(log, logs, invocation));
+  // A partition may have had its own settings.
+  const changed = !isDeepStrictEqual(choicesOf(before), choicesOf(before.logs ? await logs.describe(name) : log));
+  const parts = [
+    partitions && some(partitions, 'partition'),
+    some(log.replicas, 'replica'),
+    kept(log),
+    keyPlacement && `keys ${keyPlacementText(log)}`,
+    contentType && `type ${log.contentType}`,
+    ttl && (log.ttlMs === undefined ? 'no time to live' : `time to live ${exactText(log.ttlMs, timeUnits)}`),
+  ];
+  const outcome = changed ? `changed the log "${name}"` : `nothing was changed, because "${name}" has these settings`;
+  print({
+    json: { ...shown(log), changed, ...(unconfirmed && { unconfirmed }) },
+    text: `${outcome}: ${parts.filter(Boolean).join(', ')}\n`,
+  });
+}
+
+/** What `log change` can change, also in each partition. */
+function choicesOf(log: LogDescription & Pick<LogDetails, 'logs'>): unknown {
+  const { replicas, retention, compaction, archive, keyPlacement, contentType, ttlMs, expireTimeMs, logs } = log;
+  return [
+    replicas,
+    retention,
+    compaction,
+    archive,
+    keyPlacement,
+    contentType,
+    ttlMs,
+    expireTimeMs,
+    logs?.map(choicesOf),
+  ];
 }
 
 /** A compacted log, or its partitions, with what their leaders say about compaction. */
@@ -388,11 +436,17 @@ async function createPartitions(
   { partitions, ...settings }: PartitionedLogSettings & { readonly partitions: number },
   { print }: Invocation,
 ): Promise<void> {
+  const existed = (await findPartitioned(client.logs, name)) !== undefined;
   const logs = (await client.partitioned(name, partitions, settings)).partitions.map((log) => log.name);
-  const text = (await findPartitioned(client.logs, name))
-    ? `created the log "${name}" with ${some(partitions, 'partition')}. To append to it: commitlog produce --log ${name} --key KEY\n`
+  const isWhole = existed || (await findPartitioned(client.logs, name)) !== undefined;
+  const text = isWhole
+    ? `${creationText({ name, existed })} with ${some(logs.length, 'partition')}. To append to it: commitlog produce --log ${name} --key KEY\n`
     : `${logs[0]} to ${logs.at(-1)} are separate logs, which programs open with client.partitioned('${name}', ${partitions}). To use them by one name: commitlog log adopt ${name} --partitions ${partitions}\n`;
-  print({ json: { name, partitions: logs }, text });
+  print({ json: { name, partitions: logs, ...((existed || !isWhole) && { existed: true }) }, text });
+}
+
+function creationText({ name, existed }: { readonly name: string; readonly existed?: boolean }): string {
+  return existed ? `the log "${name}" exists already` : `created the log "${name}"`;
 }
 
 /** @param defaults what the help says about a setting that is not given */

@@ -69,7 +69,7 @@ it('a change without settings says that nothing was changed', async () => {
   await run(['log', 'create', 'same', '--replicas', '1']);
   expect(await run(['log', 'change', 'same'])).toMatchObject({
     status: 0,
-    out: 'nothing was changed: give --partitions, --replicas, --retention, --max-bytes, --archive-after, --compact, --min-age, --tombstone-age or --key-placement\n',
+    out: 'nothing was changed: give --partitions, --replicas, --retention, --max-bytes, --archive-after, --compact, --min-age, --tombstone-age, --key-placement, --content-type or --ttl\n',
   });
   expect(lastLine((await run(['log', 'change', 'same', '--json'])).out)).toMatchObject({ name: 'same', replicas: 1 });
 });
@@ -178,4 +178,18 @@ it('refuses to bring back a stream whose expiry time has passed', async () => {
   const { status, err } = await run(['log', 'undelete', 'past']);
   expect(err).toContain('expired at 2020-01-01T00:00:00.000Z');
   expect(status).not.toBe(0);
+});
+
+it('a change sets the type and the time to live, and a repetition says that it changes nothing', async () => {
+  await run(['log', 'create', 'pinned', '--replicas', '1', '--ttl', '1d']);
+  const change = ['log', 'change', 'pinned', '--ttl', 'unlimited', '--content-type', 'application/json'];
+  const settings = '1 replica, all are kept, type application/json, no time to live\n';
+  expect((await run(change)).out).toBe(`changed the log "pinned": ${settings}`);
+  expect((await run(change)).out).toBe(`nothing was changed, because "pinned" has these settings: ${settings}`);
+  expect((await run(['log', 'change', 'pinned', '--ttl', '2h'])).out).toContain('time to live 2h');
+  await run(['log', 'create', 'halves', '--replicas', '1', '--partitions', '2']);
+  await run(['log', 'change', 'halves/1', '--retention', '1h']);
+  const lifted = await run(['log', 'change', 'halves', '--retention', 'unlimited', '--json']);
+  expect(lastLine(lifted.out)).toMatchObject({ changed: true });
+  expect((await run(['log', 'create', 'halves', '--partitions', '2'])).out).toMatch(/^the log "halves" exists already/);
 });

@@ -57,7 +57,7 @@ it('uses a partitioned log by its name, from creation to purge', async () => {
 });
 
 it('creates a log with --if-missing only once', async () => {
-  expect(await outOf('log create once --if-missing --partitions 2')).toContain('the log "once" exists');
+  expect(await outOf('log create once --if-missing --partitions 2')).toContain('created the log "once"');
   expect(await jsonOf('log create once --if-missing --retention 7d')).toMatchObject({ partitions: 2 });
 });
 

@@ -43,6 +43,7 @@ export class PendingAppends {
   /** The appends that each signal can cancel. A signal has one listener for all of them. */
   readonly #bySignal = new Map<AbortSignal, Set<PendingAppend>>();
   #waiting = 0;
+  #acknowledged = 0;
   #failure: CommitlogError | undefined;
   #end: CommitlogError | undefined;
 
@@ -56,6 +57,11 @@ export class PendingAppends {
   /** Number of callers without an outcome. */
   get waiting(): number {
     return this.#waiting;
+  }
+
+  /** Number of callers whose records are stored. Unlike failures, these keep their order. */
+  get acknowledged(): number {
+    return this.#acknowledged;
   }
 
   /** Why the first append has failed. Appends that were refused after a close do not count. */
@@ -121,7 +127,10 @@ export class PendingAppends {
   resolve(entries: readonly PendingAppend[], position: BatchPosition): void {
     let offset = position.baseOffset;
     for (const entry of entries) {
-      if (this.#remove(entry)) entry.resolve(offset, position);
+      if (this.#remove(entry)) {
+        this.#acknowledged += entry.calls;
+        entry.resolve(offset, position);
+      }
       offset += entry.count;
     }
   }

@@ -290,6 +290,13 @@ export class Sender {
     while (this.pending > 0) await new Promise<void>((resolve) => this.onProgress(resolve));
   }
 
+  /** Resolves when the appends that are open now have settled, even if further ones keep coming. */
+  async caughtUp(): Promise<void> {
+    const wanted = this.#appends.acknowledged + this.pending;
+    while (this.pending > 0 && this.#appends.acknowledged < wanted)
+      await new Promise<void>((resolve) => this.onProgress(resolve));
+  }
+
   /** Sends no new batch until those in flight are settled, and then gives up all other appends. */
   recall(onRecalled: Recall): void {
     this.#onRecalled = onRecalled;

@@ -44,6 +44,10 @@ export class ScopeTable<Scope extends Sleeper> {
     return [...new Set([...this.#awake, ...this.byName.values()])];
   }
 
+  get awake(): ReadonlySet<Scope> {
+    return this.#awake;
+  }
+
   noteAwake(scope: Scope): void {
     this.#sleeping.delete(scope);
     this.#awake.add(scope);

@@ -111,6 +111,13 @@ export class ClientScope {
     this.#table.byName.get(log)?.doubtProducers();
   }
 
+  /** Resolves when the appends to a log that are open now have settled, or after one deadline. */
+  async appendsSettled(log: string): Promise<void> {
+    const scopes = [...this.#table.awake].filter((scope) => scope.init.log === log);
+    const open = scopes.flatMap((scope) => scope.busySenders).map((sender) => sender.caughtUp());
+    if (open.length > 0) await this.#waitFor(open, this.init.deadlineMs);
+  }
+
   /** The management of all logs. */
   get logs(): ServiceClient<typeof logsV1.LogsDefinition> {
     return this.connections.logs;
@@ -427,10 +434,14 @@ export class LogScope {
     return this.#closing;
   }
 
+  /** The senders with open appends. Does not wake the scope. */
+  get busySenders(): readonly Sender[] {
+    return this.#state.isAwake ? [...this.#state.senders.keys()].filter(({ pending }) => pending > 0) : [];
+  }
+
   /** The senders whose appends may still go to partitions. */
   get unlocatedSenders(): readonly Sender[] {
-    if (!this.#state.isAwake || !this.mayHavePartitions) return [];
-    return [...this.#state.senders.keys()].filter(({ findPartitions, pending }) => findPartitions && pending > 0);
+    return this.mayHavePartitions ? this.busySenders.filter(({ findPartitions }) => findPartitions) : [];
   }
 
   /** Ends the reads and producers of its handles. Earlier appends continue. */

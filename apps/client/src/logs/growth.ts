@@ -35,11 +35,8 @@ export async function grow(
     const { partitioned } = await service.growPartitionedLog({ ...growth, dryRun }, how);
     return describedPartitioned(partitioned);
   };
-  if (
-    !growth.dryRun &&
-    (request.replicas ?? request.retention ?? request.compaction ?? request.archive ?? request.keyPlacement) !==
-      undefined
-  ) {
+  const { replicas, retention, compaction, archive, keyPlacement, contentType } = request;
+  if (!growth.dryRun && (replicas ?? retention ?? compaction ?? archive ?? keyPlacement ?? contentType) !== undefined) {
     await ask(true);
     await changeLog(service, { kind: partitionedLogs, request }, how);
   }

@@ -51,7 +51,7 @@ export const partitionedLogs: LogKind = {
   purge: (service, { log: name, logId: id }, how) => service.purgePartitionedLog({ name, id }, how),
 };
 
-/** @throws CommitlogError `UNSUPPORTED` if a server of release 0.5.0 has ignored `keyPlacement` */
+/** @throws CommitlogError `UNSUPPORTED` if a server of release 0.5.0 has ignored a setting */
 export async function changeLog(
   service: LogsService,
   { kind, request }: { readonly kind: LogKind; readonly request: ChangeRequest },
@@ -60,5 +60,9 @@ export async function changeLog(
   const log = await kind.change(service, request, how);
   if (request.keyPlacement === 'any' && log.keyPlacement !== 'any')
     throw new CommitlogError('UNSUPPORTED', 'the servers cannot choose the placement of keys: upgrade them');
+  const { contentType = log.contentType, ttlMs } = request;
+  const hasTtl = ttlMs === undefined || (log.expireTimeMs === undefined && Number(ttlMs) === (log.ttlMs ?? 0));
+  if (contentType !== log.contentType || !hasTtl)
+    throw new CommitlogError('UNSUPPORTED', 'the servers cannot change a content type or a ttl: upgrade them');
   return log;
 }

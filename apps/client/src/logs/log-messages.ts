@@ -4,7 +4,7 @@ import { inspect } from 'node:util';
 import { isLogName, logNameProblem, logsV1, type PartitionHash } from '@commitlog/api/client';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
-import { ageMsOf } from '../public/duration.js';
+import { ageMsOf, type Duration } from '../public/duration.js';
 import type {
   CompactionRun,
   CompactionStatus,
@@ -110,6 +110,16 @@ function wireArchive(archive: LogSettings['archive']): logsV1.Archive | undefine
   return {
     afterMs: wireLimit('archive.afterMs', after === undefined ? afterMs : ageMsOf('archive.after', after), 1000),
   };
+}
+
+export function wireTtl(ttl: Duration | undefined): bigint | undefined {
+  return ttl === undefined ? undefined : wireLimit('ttl', ageMsOf('ttl', ttl), 1);
+}
+
+/** @throws CommitlogError `INVALID_ARGUMENT` */
+export function wireOffset(before: number): bigint {
+  if (Number.isSafeInteger(before) && before >= 0) return BigInt(before);
+  throw invalid(`before: expected a whole number from 0 to 2^53 − 1, got ${String(before)}`);
 }
 
 function wireLimit(name: string, value: number | undefined, min: number): bigint | undefined {

@@ -5,13 +5,15 @@ import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition }
 import type { ClientScope } from '../connection/scopes.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
-import { ageMsOf, msOf } from '../public/duration.js';
+import { msOf } from '../public/duration.js';
 import { requireOptions } from '../public/known-options.js';
 import type {
   AdoptOptions,
   CompactedLog,
   CompactOptions,
+  CreatedLog,
   DeletedLog,
+  ForkOptions,
   ListOptions,
   LogChange,
   LogDescription,
@@ -42,9 +44,17 @@ import {
   requireCreated,
   returnedSettings,
   wireNewSettings,
+  wireOffset,
   wireSettings,
+  wireTtl,
 } from './log-messages.js';
-import { adoptPartitions, createPartitioned, describePartitioned, isMissingOrDenied } from './partitions-client.js';
+import {
+  adoptPartitions,
+  createPartitioned,
+  describePartitioned,
+  isMissingOrDenied,
+  partitionsCannotExpire,
+} from './partitions-client.js';
 import { restoreCalls } from './restore-calls.js';
 
 /** Number of logs on a page. Each takes a round trip, and the server may ask other nodes for it. */
@@ -74,7 +84,7 @@ export class LogsClient implements Logs {
     return restoreCalls(this.#scope);
   }
 
-  async create(name: string, settings: NewLogSettings = {}): Promise<LogDescription> {
+  async create(name: string, settings: NewLogSettings = {}): Promise<CreatedLog> {
     requireOptions('logs.create', settings);
     const { ifMissing = false } = settings;
     try {
@@ -82,28 +92,55 @@ export class LogsClient implements Logs {
     } catch (refusal) {
       if (!ifMissing || !hasErrorCode(refusal, 'LOG_EXISTS')) throw refusal;
       // A name can be taken without a log, for example by a deleted one that forks still read.
-      return await this.describe(name).catch((error: unknown) => {
+      const log = await this.describe(name).catch((error: unknown) => {
         throw hasErrorCode(error, 'LOG_NOT_FOUND') ? refusal : error;
       });
+      return { ...log, existed: true };
     }
   }
 
-  async #create(name: string, settings: NewLogSettings): Promise<LogDescription> {
+  async #create(name: string, settings: NewLogSettings): Promise<CreatedLog> {
     const { contentType, ttl, partitions, hash } = settings;
     if (partitions !== undefined) return await this.#createPartitioned(name, partitions, settings);
     if (hash !== undefined) throw invalid('hash: expected it only together with `partitions`');
-    const ttlMs = ttl === undefined ? undefined : BigInt(ageMsOf('ttl', ttl));
-    const request = { log: named(name), ...wireNewSettings(settings), contentType, ttlMs, force: settings.force };
-    const { log } = await this.#call((client, how) => client.createLog(request, how));
+    const { force } = settings;
+    const request = { log: named(name), ...wireNewSettings(settings), contentType, ttlMs: wireTtl(ttl), force };
+    const { log, existed } = await this.#call((client, how) => client.createLog(request, how));
     requireCreated(name, settings, log);
-    return described(log);
+    return { ...described(log), ...(existed && { existed }) };
   }
 
-  async #createPartitioned(name: string, partitions: number, settings: NewLogSettings): Promise<LogDescription> {
-    const { partitioned } = await createPartitioned(this.#scope, name, partitions, settings, {
+  async #createPartitioned(name: string, partitions: number, settings: NewLogSettings): Promise<CreatedLog> {
+    const { partitioned, existed } = await createPartitioned(this.#scope, name, partitions, settings, {
       refusesOrdinaryLogs: true,
     });
-    return describedPartitioned(partitioned);
+    return { ...describedPartitioned(partitioned), ...(existed && { existed }) };
+  }
+
+  async fork(source: string, name: string, options: ForkOptions = {}): Promise<CreatedLog> {
+    requireOptions('logs.fork', options);
+    const { before, ttl } = options;
+    const beforeOffset = before === undefined ? undefined : wireOffset(before);
+    const request = { source: named(source), log: named(name), beforeOffset, ttlMs: wireTtl(ttl) };
+    const { log, existed } = await this.#afterAppends(source, () =>
+      this.#call((client, how) => client.forkLog(request, how)),
+    );
+    return { ...described(log), ...(existed && { existed }) };
+  }
+
+  async close(name: string, options?: unknown): Promise<number> {
+    requireOptions('logs.close', options);
+    const request = { prefix: named(name), after: '', limit: 1, deleted: false };
+    let logId: string | undefined;
+    // With the id, a late request cannot close a new log. `produce` allows no description.
+    const readCondition = async (how: CallTimeout): Promise<Condition> => {
+      logId ??= (await this.#scope.logs.listLogs(request, how)).logs.find(({ log }) => log === name)?.id;
+      return { logId };
+    };
+    const { endOffset } = await this.#afterAppends(name, () =>
+      this.#call((client, how) => client.closeLog({ log: name, logId }, how), { readCondition }),
+    );
+    return Number(endOffset);
   }
 
   async adopt(name: string, options: AdoptOptions): Promise<LogDescription> {
@@ -146,11 +183,12 @@ export class LogsClient implements Logs {
       requireSettings(wanted, "{ retention: { maxAge: '30d' } }");
       requireOptions('logs.change', wanted);
       requireGrowth(wanted);
-      const { compact, keyPlacement } = wanted;
+      const { compact, keyPlacement, contentType, ttl } = wanted;
       if (keyPlacement !== undefined && keyPlacement !== 'any' && keyPlacement !== 'auto')
         throw invalid(`keyPlacement: expected 'any' or 'auto', got ${inspect(keyPlacement)}`);
       const enablesCompaction = typeof compact === 'boolean' ? compact : compact?.enable;
-      return { log: named(name), ...wireSettings(wanted), enablesCompaction, keyPlacement };
+      const stream = { contentType, ttlMs: ttl === false ? 0n : wireTtl(ttl) };
+      return { log: named(name), ...wireSettings(wanted), ...stream, enablesCompaction, keyPlacement };
     };
     const describe = this.#describer(name);
     // Refuse wrong arguments before the first call.
@@ -168,6 +206,7 @@ export class LogsClient implements Logs {
         throw invalid(
           `keyPlacement: expected a partitioned log, but "${name}" is ${log.partition ? 'only one partition' : 'a plain log'}`,
         );
+      if (log.partitions !== undefined && wanted.ttl) throw partitionsCannotExpire();
       const { partitions = log.partitions, unordered = false, dryRun = false } = wanted;
       if (partitions === log.partitions) return { kind, request };
       return { kind, request, growth: { name, id: log.id, partitions: partitions!, unordered, dryRun } };
@@ -183,11 +222,7 @@ export class LogsClient implements Logs {
 
   async trim(name: string, options: { readonly before: number }): Promise<number> {
     requireOptions('logs.trim', options);
-    const before = options?.before;
-    if (!(Number.isSafeInteger(before) && before >= 0)) {
-      throw invalid(`before: expected a whole number from 0 to 2^53 − 1, got ${String(before)}`);
-    }
-    const request = { log: named(name), beforeOffset: BigInt(before) };
+    const request = { beforeOffset: wireOffset(options?.before), log: named(name) };
     const describe = this.#describer(name);
     const readCondition = async (how: CallTimeout): Promise<Condition> => {
       const { id, partitions } = (await describe(how)).log;
@@ -323,6 +358,11 @@ export class LogsClient implements Logs {
       const log = { ...describedPartitioned(partitioned), servers: [], logs: logs.map(described), missing };
       return { kind: partitionedLogs, log, revision };
     }
+  }
+
+  /** A program need not await its appends first, nor this call before it closes the client. */
+  #afterAppends<T>(log: string, call: () => Promise<T>): Promise<T> {
+    return this.#scope.finishBeforeClose(this.#scope.appendsSettled(log).then(call));
   }
 
   /** Describes a log for each attempt of a call, and refuses a new log with the same name. */

@@ -34,16 +34,20 @@ export async function createPartitioned(
   partitions: number,
   settings: NewLogSettings,
   { refusesOrdinaryLogs }: { readonly refusesOrdinaryLogs?: boolean } = {},
-): Promise<OpenPartitions> {
+): Promise<OpenPartitions & Pick<logsV1.CreatePartitionedLogResponse, 'existed'>> {
   requirePartitioning(partitions, settings);
   const { hash, contentType, ttl } = settings;
-  if (ttl !== undefined) throw invalid('ttl: expected none, because partitions would expire one by one. Use retention');
+  if (ttl !== undefined) throw partitionsCannotExpire();
   const request = { name: named(name), partitions, ...wireNewSettings(settings), force: settings.force };
   const call = (how: CallTimeout) =>
     scope.logs.createPartitionedLog({ ...request, hash, contentType, refusesOrdinaryLogs }, how);
-  const created = opened(await askAnyServer(scope, call));
-  requireCreated(name, settings, created.logs[0]);
-  return created;
+  const response = await askAnyServer(scope, call);
+  requireCreated(name, settings, response.logs[0]);
+  return { ...opened(response), existed: response.existed };
+}
+
+export function partitionsCannotExpire(): CommitlogError {
+  return invalid('ttl: expected none, because partitions would expire one by one. Use retention');
 }
 
 /** @throws CommitlogError `LOG_NOT_FOUND`, also if one partition is missing */

@@ -90,7 +90,7 @@ export interface CompactedLog {
   readonly run?: CompactionRun;
 }
 
-/** A log whose first records are those of another one. HTTP clients create such logs. */
+/** A log whose first records are those of another one. */
 export interface LogFork {
   /** Id of the other log. */
   readonly source: string;
@@ -110,7 +110,7 @@ export interface NameOptions {
   readonly force?: boolean;
 }
 
-/** Settings of a new log, some of which cannot be changed. */
+/** Settings of a new log. */
 export interface NewLogSettings extends LogSettings, NameOptions {
   /**
    * MIME type of the values, for HTTP clients. With `application/json`, the log accepts only JSON.
@@ -161,7 +161,21 @@ export interface LogPartition {
   readonly generationEnds?: readonly number[];
 }
 
+export interface ForkOptions {
+  /** Offset of the first record that the fork does not share. Default: the end of the source. */
+  readonly before?: number;
+  /** As in {@link NewLogSettings}. Default: that of the source. */
+  readonly ttl?: Duration;
+}
+
 export interface LogChange extends LogSettings {
+  /**
+   * As in {@link NewLogSettings}. A change to `application/json` reads the log and its dead letters
+   * within the call's deadline, and fails if a record is not JSON.
+   */
+  readonly contentType?: string | undefined;
+  /** As in {@link NewLogSettings}, counted from now. With `false`, the log is kept. */
+  readonly ttl?: Duration | false | undefined;
   /**
    * Adds partitions to a partitioned log: a multiple of the present number, up to 1,024.
    */
@@ -262,6 +276,12 @@ export interface LogDescription {
   readonly partition?: LogPartition;
 }
 
+/** A log that was just created. */
+export interface CreatedLog extends LogDescription {
+  /** Present if the servers had the log already. */
+  readonly existed?: true;
+}
+
 /** A log that was just deleted. */
 export interface DeletedLog extends LogDescription {
   /**
@@ -297,12 +317,12 @@ export interface ListOptions {
 }
 
 /**
- * The management of a cluster's logs. All calls but `list` and `createToken` need the permission
- * `admin` for the log. For `describe`, the permission of that name is enough.
+ * The management of a cluster's logs. All calls but `list`, `close` and `createToken` need the
+ * permission `admin` for the log. For `describe`, the permission of that name is enough.
  * Each call settles within `deadlineMs` and fails only with a `CommitlogError`.
  *
  * With the name of a partitioned log, a call affects all partitions or none, and needs the
- * permission for each. `trim` takes only the names of partitions.
+ * permission for each. `trim`, `close` and `fork` take only the names of partitions.
  */
 export interface Logs {
   /**
@@ -310,7 +330,22 @@ export interface Logs {
    *
    * @throws CommitlogError `LOG_EXISTS` if there is one with other settings; `DELETION_PENDING`
    */
-  create(name: string, settings?: NewLogSettings): Promise<LogDescription>;
+  create(name: string, settings?: NewLogSettings): Promise<CreatedLog>;
+  /**
+   * Creates the log `name`, which begins with the records of `source` without copying them. It
+   * first waits for this client's appends to the source, for which it needs `consume`. Succeeds if
+   * there is such a fork.
+   *
+   * @throws CommitlogError `LOG_EXISTS` if another log has the name
+   */
+  fork(source: string, name: string, options?: ForkOptions): Promise<CreatedLog>;
+  /**
+   * Ends a log, after the appends that this client has begun: reads with `untilClosed` finish, and
+   * further appends fail with `LOG_CLOSED`. That cannot be undone. Needs the permission `produce`.
+   *
+   * @returns the offset after the last record
+   */
+  close(name: string): Promise<number>;
   /**
    * Makes the existing logs `<name>/0`, `<name>/1` and so on a partitioned log, so that its name
    * works in all calls. They keep their records and settings, and running programs continue.

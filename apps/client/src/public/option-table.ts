@@ -4,6 +4,7 @@ import type { Groups, JobsOptions, PauseOptions, ReplayOptions, ResetOptions } f
 import type {
   AdoptOptions,
   CompactOptions,
+  ForkOptions,
   ListOptions,
   LogChange,
   LogSettings,
@@ -100,6 +101,8 @@ interface OptionsByCall {
   readonly 'table.set': object;
   readonly 'table.delete': object;
   readonly 'logs.create': NewLogSettings;
+  readonly 'logs.fork': ForkOptions;
+  readonly 'logs.close': object;
   readonly 'logs.change': LogChange;
   readonly 'logs.compact': CompactOptions;
   readonly 'logs.adopt': AdoptOptions;
@@ -204,7 +207,17 @@ export const optionTables: { readonly [Name in Call]: TableOf<OptionsByCall[Name
   'table.set': {},
   'table.delete': {},
   'logs.create': { ...partitionedSettings, partitions: 'value', ttl: 'value', ifMissing: 'flag' },
-  'logs.change': { ...logSettings, partitions: 'value', unordered: 'flag', keyPlacement: 'value', dryRun: 'hidden' },
+  'logs.fork': { before: 'value', ttl: 'value' },
+  'logs.close': {},
+  'logs.change': {
+    ...logSettings,
+    contentType: 'value',
+    ttl: 'value',
+    partitions: 'value',
+    unordered: 'flag',
+    keyPlacement: 'value',
+    dryRun: 'hidden',
+  },
   'logs.compact': { signal: 'signal', onProgress: 'callback' },
   'logs.adopt': { partitions: 'value', hash: 'value' },
   'logs.list': { prefix: 'value', deleted: 'flag', forkSources: 'flag', partitioned: 'flag', sizes: 'flag' },

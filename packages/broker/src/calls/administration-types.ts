@@ -12,7 +12,9 @@ import type {
 import type { Action, LogName } from './permissions.js';
 
 export type Naming = Pick<NameOptions, 'isForced'>;
-export type Condition = Pick<ChangeOptions, 'unchangedSince' | 'enablesCompaction' | 'keyPlacement'>;
+export type Condition = Omit<ChangeOptions, 'signal'>;
+/** Marks the answer to a creation that has changed nothing. */
+export type Existence = { readonly existed?: true };
 export type Deletion = Pick<DeletedLog, 'isSealPending'>;
 
 /** A log of any kind. Default of `id`: that of the log which has the name at first. */
@@ -49,7 +51,7 @@ export interface PartitionedAdministration {
   /** Checks a permission for all partitions. Audits a denial. */
   require(action: Action, log: Pick<PartitionedLog, 'name' | 'count'>): void;
   /** Opens the partitions with any permission, or creates them with `admin`. */
-  open(log: string, wanted: WantedPartitions, naming?: Naming): Promise<OpenedPartitions>;
+  open(log: string, wanted: WantedPartitions, naming?: Naming): Promise<OpenedPartitions & Existence>;
   /** Creates the log at its first use, with `produce`. @throws ApiError `LOG_EXISTS` */
   createForAppend(log: string, wanted: Pick<WantedPartitions, 'count' | 'hash'>): Promise<OpenedPartitions>;
   /** Makes existing logs a partitioned log. */

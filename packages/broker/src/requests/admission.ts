@@ -1,7 +1,7 @@
 import { ApiError } from '@commitlog/api';
 import type { CatalogLog } from '@commitlog/catalog';
-import { isSealed, mayLackSeal } from '@commitlog/catalog';
-import { BatchError, isTombstone, type RecordView, records } from '@commitlog/record';
+import { contentTypeOf, isFencedForJson, isSealed, mayLackSeal } from '@commitlog/catalog';
+import { BatchError, type RecordView, records } from '@commitlog/record';
 import { isJson } from '@commitlog/runtime';
 import type { Obstacle } from '../append/wait.js';
 import type { WaitReason } from '../calls/append-types.js';
@@ -11,6 +11,7 @@ import type { LogRouter } from '../routing/log-router.js';
 import type { Appender, LocalAppender, Logs, WantedLog } from '../routing/routes.js';
 import { isSettled, settled } from '../routing/settling.js';
 import type { ScheduleAdmission, ScheduleTerms } from '../schedules/schedule-admission.js';
+import { jsonErrorOf } from './json-checks.js';
 import { MisplacedKeys, type MisplacedKeysComponents } from './misplaced-keys.js';
 import { MovedKeys } from './moved-keys.js';
 import type { PlacementChecks } from './placement-checks.js';
@@ -101,8 +102,8 @@ export class Admission {
   /**
    * Checks a batch, and passes it to the replica before it returns.
    *
-   * @param append gets the replica's `refusalIfNew`: the rules for keys can change after a batch
-   *   was stored
+   * @param append gets the replica's `refusalIfNew`: the type and the rules for keys can change
+   *   after a batch was stored
    * @throws ApiError `INVALID_REQUEST`
    */
   admit<Result>(
@@ -111,18 +112,20 @@ export class Admission {
     { isRequest, allowsMovedKeys, scheduleTerms }: BatchKind,
     append: (refusalIfNew: ApiError | undefined) => Promise<Result>,
   ): Promise<Result> {
-    const { log } = appender;
+    const { log, expectedMetadata = '' } = appender;
     const { uses, placements, scheduleAdmission } = this.#with;
     if (log.scheduleOf !== undefined) {
       if (scheduleTerms?.isScheduler === false) requireContentType(scheduleTerms.rules, batch);
       return scheduleAdmission.admit(log, recordsOf(batch), scheduleTerms, append);
     }
-    // A request has named its type, and its body was parsed to cut it into records.
-    if (!isRequest) requireContentType(log, batch);
+    // The body of a request was parsed to cut it into records, if the log had this type then.
+    const isChecked = isRequest && log.stream?.typeEpoch === undefined;
+    const takesJson = (!isChecked && isJson(contentTypeOf(log))) || isFencedForJson(expectedMetadata, log);
+    const wrongType = takesJson ? notJson(log.name, batch) : undefined;
     uses.use(log);
     const all = (): Iterable<RecordView> => recordsOf(batch);
     const moved = allowsMovedKeys ? undefined : this.#movedKeys.refusalOf(appender, all);
-    const refusal = moved ?? missingKey(log, batch) ?? this.#misplacedKeys.refusalOf(appender, all);
+    const refusal = wrongType ?? moved ?? missingKey(log, batch) ?? this.#misplacedKeys.refusalOf(appender, all);
     // A batch that allows moved keys has not got its partition from the log's hash.
     const checked = refusal === undefined && !allowsMovedKeys ? placements.noteWrite(log, all) : undefined;
     const appended = append(refusal);
@@ -164,25 +167,24 @@ function missingKey({ name, settings }: CatalogLog, batch: Buffer): ApiError | u
 
 /**
  * HTTP clients get the records of such a log as one JSON array, which a single other record would
- * break. They get a tombstone as `null`.
+ * break.
  *
  * @throws ApiError `INVALID_REQUEST` if the log takes only JSON, and a value is something else
  */
-export function requireContentType({ name, stream }: Pick<CatalogLog, 'name' | 'stream'>, batch: Buffer): void {
-  if (stream === undefined || !isJson(stream.contentType)) return;
-  for (const record of recordsOf(batch)) {
-    if (isTombstone(record)) continue;
-    try {
-      JSON.parse(decoder.decode(record.value));
-    } catch (cause) {
-      const message = `log "${name}" takes only JSON, because it has the type ${stream.contentType}: ${(cause as Error).message}. No record of this batch was appended`;
-      throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'batch', problem: 'not-json' }, cause });
-    }
-  }
+export function requireContentType(log: Pick<CatalogLog, 'name' | 'stream'>, batch: Buffer): void {
+  const refusal = isJson(contentTypeOf(log)) ? notJson(log.name, batch) : undefined;
+  if (refusal !== undefined) throw refusal;
 }
 
-/** A byte-order mark may stand before JSON, but not within the array. */
-const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+function notJson(name: string, batch: Buffer): ApiError | undefined {
+  for (const record of recordsOf(batch)) {
+    const cause = jsonErrorOf(record);
+    if (cause === undefined) continue;
+    const message = `log "${name}" takes only JSON, because it has the type application/json: ${cause.message}. No record of this batch was appended`;
+    return new ApiError('INVALID_REQUEST', message, { metadata: { field: 'batch', problem: 'not-json' }, cause });
+  }
+  return undefined;
+}
 
 /** The records in a batch. A batch that cannot be read has none: the log refuses it. */
 function* recordsOf(batch: Buffer): Generator<RecordView> {

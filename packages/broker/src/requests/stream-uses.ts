@@ -8,6 +8,13 @@ export interface StreamUsesComponents {
   readonly report: (logIds: readonly string[]) => Promise<void>;
 }
 
+/** A log with live readers. */
+interface HeldLog {
+  log: CatalogLog;
+  holders: number;
+  timer: Timer | undefined;
+}
+
 /** A use is reported again after this part of the time to live. */
 const reportsPerTtl = 10;
 const againMs = 100;
@@ -22,6 +29,8 @@ const rememberedMax = 50_000;
 export class StreamUses {
   readonly #with: StreamUsesComponents;
   readonly #reportedAtMs: Map<string, number> = new Map();
+  /** By their ids. */
+  readonly #held: Map<string, HeldLog> = new Map();
   #waiting: Set<string> = new Set();
   #isReporting = false;
   #isStopped = false;
@@ -48,22 +57,43 @@ export class StreamUses {
 
   /** The log is in use until the returned function is called. */
   hold(log: CatalogLog): () => void {
-    const ttlSeconds = log.stream?.ttlSeconds;
-    this.use(log);
-    if (ttlSeconds === undefined) return () => {};
-    let timer: Timer | undefined;
-    const useAgain = (): void => {
-      this.use(log);
-      const delayMs = Math.min(Math.max(pauseMs(ttlSeconds), againMs), holdMsMax);
-      timer = this.#with.clock.after(delayMs, useAgain);
+    const { id } = log;
+    const held = this.#held.get(id) ?? { log, holders: 0, timer: undefined };
+    this.#held.set(id, held);
+    held.holders += 1;
+    if (held.holders === 1) this.#keepUsing(held);
+    else this.use(log);
+    let isReleased = false;
+    return () => {
+      if (isReleased) return;
+      isReleased = true;
+      held.holders -= 1;
+      if (held.holders > 0) return;
+      held.timer?.cancel();
+      this.#held.delete(id);
     };
-    useAgain();
-    return () => timer?.cancel();
+  }
+
+  /** Call this when a log has changed in the catalog: its time to live may be shorter now. */
+  note(log: CatalogLog): void {
+    const held = this.#held.get(log.id);
+    if (held === undefined || held.log.stream?.ttlSeconds === log.stream?.ttlSeconds) return;
+    held.log = log;
+    this.#keepUsing(held);
   }
 
   /** Reports nothing more. */
   stop(): void {
     this.#isStopped = true;
+  }
+
+  #keepUsing(held: HeldLog): void {
+    const ttlSeconds = held.log.stream?.ttlSeconds;
+    held.timer?.cancel();
+    this.use(held.log);
+    if (ttlSeconds === undefined) return;
+    const delayMs = Math.min(Math.max(pauseMs(ttlSeconds), againMs), holdMsMax);
+    held.timer = this.#with.clock.after(delayMs, () => this.#keepUsing(held));
   }
 
   /** Never throws. While there is no leader, it tries again. */

@@ -11,6 +11,7 @@ import type { LogBounds } from '../calls/read-types.js';
 import type { LogReader, LogReaderComponents } from '../reads/log-reader.js';
 import { boundsOf } from '../reads/stable-end.js';
 import type { LogRouter } from '../routing/log-router.js';
+import { createdAgain } from '../routing/missing-log.js';
 import { isPartitioned, NameResolver } from '../routing/name-resolver.js';
 import type { Logs } from '../routing/routes.js';
 import type { LocalLeader, LogRequests } from './log-requests.js';
@@ -31,6 +32,8 @@ export interface StreamRequest extends LogRequest {
   readonly contentType?: string | undefined;
   /** The key or producer id by which the front end has chosen this partition. */
   readonly routedBy?: Uint8Array | undefined;
+  /** With `close`: another log with the name stays open. Default: any log. */
+  readonly logId?: string | undefined;
 }
 
 /** A refused request is a result, too. `content-type` names the type of the log. */
@@ -197,6 +200,7 @@ export class Streams {
     const found = this.find(name, { isCurrent: true });
     const entry = await (appended === undefined ? found : found.catch(throwInDoubt));
     const { log } = entry;
+    if ((request.logId ?? log.id) !== log.id) throw createdAgain(name);
     // The log was undeleted meanwhile, and may have the record already.
     if (appended !== undefined && log.id === recent?.id) return await appended;
     const isOther = isOtherType(request, log);

@@ -174,6 +174,10 @@ export class LogPeer {
     return this.#channel.client(requestsV1.RequestServiceDefinition).checkKeys(request, this.#settings);
   }
 
+  async fenceJson({ log, logId }: Call): Promise<void> {
+    await this.#channel.client(requestsV1.RequestServiceDefinition).fenceJson({ log, logId }, this.#settings);
+  }
+
   /** @returns a batch with only the newest record of the key */
   async findKey(name: string, { key, bytesMax, notBeforeMs }: KeyLookup): Promise<Buffer | undefined> {
     const request = { name, key, maxBytes: toBigInt(bytesMax), notBeforeMs: toBigInt(notBeforeMs) };

@@ -224,3 +224,8 @@ async function namesNear(name: string, catalog: Pick<Catalog, 'list'>): Promise<
   const pages = await Promise.all([...letters].map((prefix) => catalog.list({ prefix, limit: comparedMax })));
   return pages.flatMap(({ logs }) => logs.map((log) => log.name));
 }
+
+export function createdAgain(name: string): ApiError {
+  const message = `the log "${name}" has another id, because it was created again: look it up again`;
+  return new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
+}

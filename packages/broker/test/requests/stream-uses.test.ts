@@ -26,3 +26,24 @@ it('a use is reported again while there is no leader, and not after the node has
   await pass(100);
   expect(reports).toHaveLength(2);
 });
+
+it('a live reader keeps a log alive that gets a time to live meanwhile', async () => {
+  const clock = new SimulatedClock();
+  const reports: unknown[] = [];
+  const uses = new StreamUses({ clock, report: async (ids) => void reports.push(ids) });
+  const passSeconds = async (seconds: number): Promise<void> => {
+    for (let passed = 0; passed < seconds; passed += 1) {
+      clock.advance(1000);
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+  };
+  const lasting = { id: 'chat' } as CatalogLog;
+  const [first, second] = [uses.hold(lasting), uses.hold(lasting)];
+  uses.note(log);
+  first();
+  await passSeconds(60);
+  expect(reports).toHaveLength(11);
+  second();
+  await passSeconds(60);
+  expect(reports).toHaveLength(11);
+});

@@ -1,5 +1,6 @@
 import { isClassicLogName, isLogName, lettersNameOf } from '@commitlog/api';
 import type { Condition, Operation } from '@commitlog/kv';
+import { isJson } from '@commitlog/runtime';
 import { CatalogError, notFound } from '../records/catalog-error.js';
 import {
   findStored,
@@ -11,13 +12,14 @@ import {
   readEntry,
   type StoredEntry,
 } from '../records/catalog-records.js';
-import type { CatalogLog, LogSettings } from '../records/catalog-types.js';
+import type { CatalogLog } from '../records/catalog-types.js';
 import { joined, nothing, type Part, type Plan, transact } from '../records/transact.js';
 import type { Creation } from './creation.js';
-import { isLive, rewriting } from './deletion.js';
+import { contentTypeOf, isLive, rewriting } from './deletion.js';
 import type { LogCount } from './log-count.js';
 import type { LogNames } from './log-names.js';
 import type { LookupComponents } from './lookup.js';
+import { withType } from './stream-change.js';
 
 interface DeadLetterLogsComponents extends LookupComponents {
   readonly creation: Creation;
@@ -30,7 +32,7 @@ const namesMax = 10;
 /** Maximum number of dead-letter logs of one source, including deleted ones. */
 const linksMax = 50;
 
-type Retention = LogSettings['retention'];
+const limitNames = ['maxAgeMs', 'maxBytes'] as const;
 
 /** Creates the dead-letter log of a source, and lets it follow changes of that source. */
 export class DeadLetterLogs {
@@ -103,38 +105,50 @@ export class DeadLetterLogs {
   }
 
   /**
-   * Plans to raise the limits of a source's dead-letter logs together with its own. A lower limit
-   * is not passed on, because it would remove letters that still wait for a replay.
+   * Plans to give a source's dead-letter logs its new content type, and to raise their limits
+   * together with its own. A lower limit is not passed on, because it would remove letters that
+   * still wait for a replay.
    *
-   * @param source before the change. The same transaction must check its revision, so that it does
-   * not miss a dead-letter log that is created meanwhile
+   * @param before the same transaction must check its revision, so that it does not miss a
+   * dead-letter log that is created meanwhile
    */
-  async retentionChange(source: CatalogLog, after: Retention): Promise<Part> {
-    const before = source.settings.retention;
-    const raised = (['maxAgeMs', 'maxBytes'] as const).filter((limit) => isBelow(before[limit], after[limit]));
-    if (raised.length === 0) return nothing;
+  async change(before: CatalogLog, after: CatalogLog): Promise<Part> {
+    const [limits, contentType] = [after.settings.retention, contentTypeOf(after)];
+    const raised = limitNames.filter((limit) => isBelow(before.settings.retention[limit], limits[limit]));
+    const changesType = contentType !== contentTypeOf(before);
+    if (raised.length === 0 && !changesType) return nothing;
     const parts: Part[] = [];
-    for (const stored of await readDeadLetterLogs(this.#with.store, source)) {
+    for (const stored of await readDeadLetterLogs(this.#with.store, before)) {
       const { log } = stored;
       const retention = { ...log.settings.retention };
-      const tooLow = raised.filter((limit) => isBelow(retention[limit], after[limit]));
-      if (!isLive(log) || tooLow.length === 0) continue;
+      const tooLow = raised.filter((limit) => isBelow(retention[limit], limits[limit]));
+      if (!isLive(log) || (tooLow.length === 0 && !changesType)) continue;
       for (const limit of tooLow) {
-        if (after[limit] === undefined) delete retention[limit];
-        else retention[limit] = after[limit];
+        if (limits[limit] === undefined) delete retention[limit];
+        else retention[limit] = limits[limit];
       }
-      parts.push(rewriting(stored, { ...log, settings: { ...log.settings, retention } }));
+      const changed = { ...(changesType ? withType(log, contentType) : log), settings: { ...log.settings, retention } };
       // A group that reads dead letters has dead letters, too.
-      parts.push(await this.retentionChange(log, retention));
+      parts.push(rewriting(stored, changed), await this.change(log, changed));
     }
     return joined(parts);
+  }
+
+  /**
+   * A dead-letter log that was deleted while its source got another type must take the source's
+   * records. It does not become one of JSON, because its own records were not checked.
+   */
+  async withSourceType(log: CatalogLog): Promise<CatalogLog> {
+    if (log.deadLettersOf === undefined) return log;
+    const source = (await readEntry(this.#with.store, log.deadLettersOf, { isCurrent: false }))?.log;
+    return source === undefined || isJson(contentTypeOf(source)) ? log : withType(log, contentTypeOf(source));
   }
 
   /** The source's record is written too, so that a concurrent deletion sees the new log. */
   async #opening({ log: source, revision }: StoredEntry): Promise<Plan<CatalogLog>> {
     const known = await readDeadLetterLogs(this.#with.store, source);
     const live = known.find(({ log }) => isLive(log));
-    if (live !== undefined) return withType(live, source);
+    if (live !== undefined) return typed(live, source);
     if (known.length >= linksMax) {
       const message = `"${source.name}" has ${linksMax} deleted dead-letter logs: remove them with \`commitlog log purge NAME\``;
       throw new CatalogError('too-many-logs', message);
@@ -175,8 +189,9 @@ function typeOf({ stream }: CatalogLog): Pick<CatalogLog, 'stream'> {
 }
 
 /** Dead-letter logs stored by earlier releases have no content type. */
-function withType({ log, revision }: StoredEntry, source: CatalogLog): Plan<CatalogLog> {
-  if (log.stream !== undefined || source.stream === undefined) return { result: log };
+function typed({ log, revision }: StoredEntry, source: CatalogLog): Plan<CatalogLog> {
+  const hasFirstType = source.stream !== undefined && source.stream.typeEpoch === undefined;
+  if (log.stream !== undefined || !hasFirstType) return { result: log };
   const result = { ...log, ...typeOf(source) };
   return { result, transaction: { if: [{ key: keys.log(log.id), modRevision: revision }], do: [putLog(result)] } };
 }

@@ -66,11 +66,12 @@ export class Expiry {
   }
 
   /** The time until a log expires, unless a client uses it. */
-  #leftMs(id: string, { ttlSeconds, expiresAtMs = Number.POSITIVE_INFINITY }: LogStream): number {
+  #leftMs(id: string, { ttlSeconds, ttlSinceMs, expiresAtMs = Number.POSITIVE_INFINITY }: LogStream): number {
     const { clock, uses } = this.#with;
     const leftMs = expiresAtMs - clock.wallMs();
     if (ttlSeconds === undefined) return leftMs;
-    return Math.min(leftMs, ttlSeconds * 1000 * (1 + reportDelay) - uses.idleMs(id));
+    const sinceChangeMs = clock.wallMs() - (ttlSinceMs ?? Number.NEGATIVE_INFINITY);
+    return Math.min(leftMs, ttlSeconds * 1000 * (1 + reportDelay) - Math.min(uses.idleMs(id), sinceChangeMs));
   }
 
   async #delete(id: string): Promise<void> {

@@ -39,7 +39,9 @@ export async function undeletion(
   }
   requireRestorable(old, clock.wallMs());
   if (!isForksOnly(old)) await count.requireRoomAgain(name);
-  const { isDeletedWithSource: _, ...log } = undeleted(await renamed(store, old, name));
+  const { isDeletedWithSource: _, ...log } = await deadLetterLogs.withSourceType(
+    undeleted(await renamed(store, old, name)),
+  );
   const naming = hasName ? await unreserved(store, log) : await names.naming(log, options);
   const parts = [naming, rewriting(stored, log), await deadLetterLogs.undeletion(log)];
   parts.push(await scheduleLogs.undeletion(log, old.name, options));

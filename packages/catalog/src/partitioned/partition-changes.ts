@@ -8,6 +8,7 @@ import type { LogNames } from '../logs/log-names.js';
 import { becomesCompacted, mergedSettings, requireCompactable, requireCompatible } from '../logs/log-settings.js';
 import { urgentPurge } from '../logs/purges.js';
 import type { ScheduleLogs } from '../logs/schedule-logs.js';
+import { withType } from '../logs/stream-change.js';
 import { CatalogError } from '../records/catalog-error.js';
 import {
   findStored,
@@ -120,9 +121,9 @@ export class PartitionChanges {
         const found = await this.live(all, index);
         if (found === undefined) return nothing;
         const settings = mergedSettings(found.log.settings, changeOf(all, task));
-        const ofLetters = await deadLetterLogs.retentionChange(found.log, settings.retention);
-        const partition = placeIn(all, index, found.log.partition);
-        return joined([rewriting(found, { ...found.log, settings, partition }), ofLetters]);
+        const typed = task.changesType ? withType(found.log, all.contentType!) : found.log;
+        const changed = { ...typed, settings, partition: placeIn(all, index, found.log.partition) };
+        return joined([rewriting(found, changed), await deadLetterLogs.change(found.log, changed)]);
       }
       case 'grow': {
         const found = await this.live(all, index);

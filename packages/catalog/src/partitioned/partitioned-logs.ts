@@ -1,10 +1,12 @@
 import { scheduleNameOf } from '@commitlog/api';
 import { pagesOf } from '@commitlog/cluster';
+import { defaultContentType } from '@commitlog/runtime';
 import type { LogNamesComponents } from '../logs/log-names.js';
 import { changedSettings, hasSettings, requireName, requireSettings, startsArchiving } from '../logs/log-settings.js';
 import { partitionNames } from '../logs/partitions.js';
+import { requireStreamChange, requireUnscheduled } from '../logs/stream-change.js';
 import { CatalogError, conflict, needsUpgrade, notFound } from '../records/catalog-error.js';
-import { isChanged, logsPerTurn, ownCopy, readEntry, textOf } from '../records/catalog-records.js';
+import { isChanged, logsPerTurn, ownCopy, readEntry, readSchedule, textOf } from '../records/catalog-records.js';
 import type {
   Cancellation,
   ChangeOptions,
@@ -146,22 +148,27 @@ export class PartitionedLogs implements PartitionedCatalog {
   }
 
   async change(id: string, settings: Partial<LogSettings>, options: ChangeOptions = {}): Promise<PartitionedLog> {
+    const { contentType } = options;
     requireSettings(settings);
+    requireStreamChange({ contentType }, this.#with.features);
     if (options.keyPlacement && this.#with.features?.has('keyPlacement') === false)
       throw needsUpgrade('to choose the placement of keys');
     return await this.#run(id, options, async (stored) => {
       const log = requireLive(stored);
       const keyPlacement = chosenPlacement(keyPlacementOf(log), options.keyPlacement);
+      const changesType = contentType !== undefined && contentType !== (log.contentType ?? defaultContentType);
       if (isChanged(stored, options)) {
-        if (hasSettings(log.settings, settings) && keyPlacement === undefined) return { log };
+        if (hasSettings(log.settings, settings) && keyPlacement === undefined && !changesType) return { log };
         throw conflict(log.name, options);
       }
       const changed = Object.keys(settings) as (keyof LogSettings)[];
       const after = changedSettings(log, settings, options);
       if (startsArchiving(settings, log.settings)) await this.#with.requireBucket?.();
+      if (changesType) requireUnscheduled(log, contentType, (await readSchedule(this.#with.store, log)) !== undefined);
       return {
-        log: { ...log, settings: after, ...(keyPlacement && { keyPlacement }) },
-        task: { kind: 'change', changed },
+        log: { ...log, settings: after, ...(keyPlacement && { keyPlacement }), ...(contentType && { contentType }) },
+        // A partition that was deleted during an earlier change still has the former type.
+        task: { kind: 'change', changed, ...(contentType && { changesType: true }) },
       };
     });
   }

@@ -101,7 +101,9 @@ const logRecord = z.looseObject({
   stream: z
     .looseObject({
       contentType: z.string(),
+      typeEpoch: z.number().exactOptional(),
       ttlSeconds: z.number().exactOptional(),
+      ttlSinceMs: z.number().exactOptional(),
       expiresAtMs: z.number().exactOptional(),
       hasContent: z.boolean().exactOptional(),
       fork: z

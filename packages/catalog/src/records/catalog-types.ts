@@ -42,8 +42,12 @@ export interface LogFork {
 export interface LogStream {
   /** The MIME type of all records, as the client wrote it. */
   readonly contentType: string;
+  /** The number of times that the type has changed. Default: 0. */
+  readonly typeEpoch?: number;
   /** The log is deleted when no client has used it for this time. */
   readonly ttlSeconds?: number;
+  /** When a change has set `ttlSeconds`, in ms since 1970. Earlier idle time does not count. */
+  readonly ttlSinceMs?: number;
   /** The log is deleted then, in ms since 1970. */
   readonly expiresAtMs?: number;
   /** Created together with records, or closed. Without them, the stream does not exist yet. */
@@ -53,8 +57,16 @@ export interface LogStream {
   readonly forksOnlyMs?: number;
 }
 
-/** What the creator of a log can choose besides its settings. It cannot be changed. */
+/** What the creator of a log can choose besides its settings. */
 export type LogPurpose = Pick<CatalogLog, 'deadLettersOf'> & Partial<Pick<LogStream, 'contentType' | 'ttlSeconds'>>;
+
+/** A change of a {@link LogStream}. What is absent stays. */
+export interface StreamChange {
+  /** The log's dead-letter logs follow. The catalog does not know whether the records fit. */
+  readonly contentType?: string | undefined;
+  /** Also replaces `expiresAtMs`. `null`: the log is kept. A partitioned log has none. */
+  readonly ttlSeconds?: number | null | undefined;
+}
 
 /** Whether a compacted log refuses a key in another partition than that of its hash. */
 export interface KeyPlacement {
@@ -216,6 +228,8 @@ export interface NameOptions extends Cancellation {
 export interface CreateOptions extends NameOptions {
   /** Lets the new log take the place of a deleted partition. Default: false. */
   readonly mayReplacePartition?: boolean;
+  /** Called if the log is a new one. */
+  readonly onCreate?: () => void;
 }
 
 export interface FindOptions {
@@ -253,7 +267,7 @@ export interface DeletedLog extends CatalogLog {
 }
 
 /** Keeps a delayed request from undoing later ones. */
-export interface ChangeOptions extends Cancellation {
+export interface ChangeOptions extends Cancellation, StreamChange {
   /**
    * Fails with `changed` if the log was created or changed after this revision. `change` still
    * succeeds if the log has the requested settings.

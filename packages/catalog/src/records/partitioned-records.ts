@@ -25,6 +25,8 @@ export interface Task {
   readonly isForced?: boolean;
   /** For `change`: the settings to replace. Each change also hands on `keyPlacement`. */
   readonly changed?: readonly (keyof LogSettings)[];
+  /** For `change`: the partitions get the log's `contentType`. */
+  readonly changesType?: boolean;
   /** For `grow`: the new count. The log gets it with the last step. */
   readonly count?: number;
   /** For `undelete`: the name under which the log was deleted. */
@@ -64,6 +66,7 @@ const parse = parserOf(
         isTentative: z.boolean().exactOptional(),
         isForced: z.boolean().exactOptional(),
         changed: z.array(z.enum(['replicas', 'retention', 'compaction', 'archive', 'kafka'])).exactOptional(),
+        changesType: z.boolean().exactOptional(),
         count: z.number().exactOptional(),
         formerName: z.string().exactOptional(),
       })

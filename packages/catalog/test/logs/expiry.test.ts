@@ -36,3 +36,25 @@ it('a former leader does not delete a log whose use only its successor knows', a
 
   expect(await nodes.result(catalog.find('chat', { isCurrent: true }))).toBeDefined();
 });
+
+it('a new time to live does not count the time for which the log was idle before', async () => {
+  const nodes = new SystemNodes({ n1: diskA });
+  await nodes.start('n1', diskA);
+  await nodes.until(() => nodes.running.get('n1')!.isLeader);
+  const { clock } = nodes;
+  const { store, uses } = nodes.running.get('n1')!;
+  const catalog = new SystemCatalog({
+    ...{ store, clock, random: new SeededRandom('expiry') },
+    ...{ nodes: () => new Map(), defaultEntry: () => defaultEntry },
+  });
+  const expiry = new Expiry({ store, uses, clock });
+  const existsAfter = async (ms: number): Promise<boolean> => {
+    await nodes.pass(ms);
+    await nodes.result(expiry.check());
+    return (await nodes.result(catalog.find('chat', { isCurrent: true }))) !== undefined;
+  };
+  uses.add([(await nodes.result(catalog.create('chat', {}))).id]);
+  await nodes.pass(3000);
+  expiry.note(await nodes.result(catalog.change('chat', {}, { ttlSeconds: 1 })));
+  expect([await existsAfter(900), await existsAfter(300)]).toEqual([true, false]);
+});

@@ -294,7 +294,11 @@ export interface CreateLogRequest {
 }
 
 export interface CreateLogResponse {
-  log: LogDescription | undefined;
+  log:
+    | LogDescription
+    | undefined;
+  /** The log existed before this call. */
+  existed?: boolean | undefined;
 }
 
 export interface ListLogsRequest {
@@ -383,11 +387,54 @@ export interface ChangeLogRequest {
     | boolean
     | undefined;
   /** As in CreateLogRequest. An empty message turns the archive off. Absent: unchanged. */
-  archive?: Archive | undefined;
+  archive?:
+    | Archive
+    | undefined;
+  /**
+   * Also for the log's dead letters. A change to `application/json` reads all records, and returns
+   * INVALID_ARGUMENT if one is not JSON. Needs protocol number 19. Absent: unchanged.
+   */
+  contentType?:
+    | string
+    | undefined;
+  /**
+   * As in CreateLogRequest, counted from now. 0: the log is kept. Replaces `expire_time_ms`, too.
+   * Needs protocol number 19. Absent: unchanged.
+   */
+  ttlMs?: bigint | undefined;
 }
 
 export interface ChangeLogResponse {
   log: LogDescription | undefined;
+}
+
+export interface CloseLogRequest {
+  log: string;
+  /** As in TrimLogRequest. */
+  logId?: string | undefined;
+}
+
+export interface CloseLogResponse {
+  /** Offset after the last record. */
+  endOffset: bigint;
+}
+
+export interface ForkLogRequest {
+  /** Name of the new log. It has the content type of the source. */
+  log: string;
+  source: string;
+  /** Offset of the first record that the fork does not share. Absent: the source's stable end. */
+  beforeOffset?:
+    | bigint
+    | undefined;
+  /** As in CreateLogRequest. Absent: that of the source. */
+  ttlMs?: bigint | undefined;
+}
+
+/** As CreateLogResponse. */
+export interface ForkLogResponse {
+  log: LogDescription | undefined;
+  existed?: boolean | undefined;
 }
 
 export interface DeleteLogRequest {
@@ -612,6 +659,8 @@ export interface CreatePartitionedLogResponse {
     | undefined;
   /** All partitions, in the order of their numbers. */
   logs: LogDescription[];
+  /** As in CreateLogResponse. */
+  existed?: boolean | undefined;
 }
 
 export interface AdoptPartitionsRequest {
@@ -669,6 +718,7 @@ export interface ChangePartitionedLogRequest {
     | undefined;
   /** `any`, or `auto` to undo that: see PartitionedLogDescription. Needs protocol number 19. */
   keyPlacement?: string | undefined;
+  contentType?: string | undefined;
 }
 
 export interface ChangePartitionedLogResponse {
@@ -2842,13 +2892,16 @@ export const CreateLogRequest: MessageFns<CreateLogRequest> = {
 };
 
 function createBaseCreateLogResponse(): CreateLogResponse {
-  return { log: undefined };
+  return { log: undefined, existed: undefined };
 }
 
 export const CreateLogResponse: MessageFns<CreateLogResponse> = {
   encode(message: CreateLogResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.log !== undefined) {
       LogDescription.encode(message.log, writer.uint32(82).fork()).join();
+    }
+    if (message.existed !== undefined) {
+      writer.uint32(88).bool(message.existed);
     }
     return writer;
   },
@@ -2874,6 +2927,14 @@ export const CreateLogResponse: MessageFns<CreateLogResponse> = {
             message.log = LogDescription.decode(reader, reader.uint32());
             continue;
           }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.existed = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2894,6 +2955,7 @@ export const CreateLogResponse: MessageFns<CreateLogResponse> = {
     message.log = (object.log !== undefined && object.log !== null)
       ? LogDescription.fromPartial(object.log)
       : undefined;
+    message.existed = object.existed ?? undefined;
     return message;
   },
 };
@@ -3276,6 +3338,8 @@ function createBaseChangeLogRequest(): ChangeLogRequest {
     compaction: undefined,
     enablesCompaction: undefined,
     archive: undefined,
+    contentType: undefined,
+    ttlMs: undefined,
   };
 }
 
@@ -3304,6 +3368,15 @@ export const ChangeLogRequest: MessageFns<ChangeLogRequest> = {
     }
     if (message.archive !== undefined) {
       Archive.encode(message.archive, writer.uint32(130).fork()).join();
+    }
+    if (message.contentType !== undefined) {
+      writer.uint32(138).string(message.contentType);
+    }
+    if (message.ttlMs !== undefined) {
+      if (BigInt.asUintN(64, message.ttlMs) !== message.ttlMs) {
+        throw new globalThis.Error("value provided for field message.ttlMs of type uint64 too large");
+      }
+      writer.uint32(144).uint64(message.ttlMs);
     }
     return writer;
   },
@@ -3377,6 +3450,22 @@ export const ChangeLogRequest: MessageFns<ChangeLogRequest> = {
             message.archive = Archive.decode(reader, reader.uint32());
             continue;
           }
+          case 17: {
+            if (tag !== 138) {
+              break;
+            }
+
+            message.contentType = reader.string();
+            continue;
+          }
+          case 18: {
+            if (tag !== 144) {
+              break;
+            }
+
+            message.ttlMs = reader.uint64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3409,6 +3498,8 @@ export const ChangeLogRequest: MessageFns<ChangeLogRequest> = {
     message.archive = (object.archive !== undefined && object.archive !== null)
       ? Archive.fromPartial(object.archive)
       : undefined;
+    message.contentType = object.contentType ?? undefined;
+    message.ttlMs = (object.ttlMs !== undefined && object.ttlMs !== null) ? BigInt(object.ttlMs) : undefined;
     return message;
   },
 };
@@ -3466,6 +3557,299 @@ export const ChangeLogResponse: MessageFns<ChangeLogResponse> = {
     message.log = (object.log !== undefined && object.log !== null)
       ? LogDescription.fromPartial(object.log)
       : undefined;
+    return message;
+  },
+};
+
+function createBaseCloseLogRequest(): CloseLogRequest {
+  return { log: "", logId: undefined };
+}
+
+export const CloseLogRequest: MessageFns<CloseLogRequest> = {
+  encode(message: CloseLogRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.log !== "") {
+      writer.uint32(82).string(message.log);
+    }
+    if (message.logId !== undefined) {
+      writer.uint32(90).string(message.logId);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CloseLogRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCloseLogRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.log = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<CloseLogRequest>, I>>(base?: I): CloseLogRequest {
+    return CloseLogRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<CloseLogRequest>, I>>(object: I): CloseLogRequest {
+    const message = createBaseCloseLogRequest();
+    message.log = object.log ?? "";
+    message.logId = object.logId ?? undefined;
+    return message;
+  },
+};
+
+function createBaseCloseLogResponse(): CloseLogResponse {
+  return { endOffset: 0n };
+}
+
+export const CloseLogResponse: MessageFns<CloseLogResponse> = {
+  encode(message: CloseLogResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.endOffset !== 0n) {
+      if (BigInt.asUintN(64, message.endOffset) !== message.endOffset) {
+        throw new globalThis.Error("value provided for field message.endOffset of type uint64 too large");
+      }
+      writer.uint32(80).uint64(message.endOffset);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CloseLogResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCloseLogResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.endOffset = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<CloseLogResponse>, I>>(base?: I): CloseLogResponse {
+    return CloseLogResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<CloseLogResponse>, I>>(object: I): CloseLogResponse {
+    const message = createBaseCloseLogResponse();
+    message.endOffset = (object.endOffset !== undefined && object.endOffset !== null) ? BigInt(object.endOffset) : 0n;
+    return message;
+  },
+};
+
+function createBaseForkLogRequest(): ForkLogRequest {
+  return { log: "", source: "", beforeOffset: undefined, ttlMs: undefined };
+}
+
+export const ForkLogRequest: MessageFns<ForkLogRequest> = {
+  encode(message: ForkLogRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.log !== "") {
+      writer.uint32(82).string(message.log);
+    }
+    if (message.source !== "") {
+      writer.uint32(90).string(message.source);
+    }
+    if (message.beforeOffset !== undefined) {
+      if (BigInt.asUintN(64, message.beforeOffset) !== message.beforeOffset) {
+        throw new globalThis.Error("value provided for field message.beforeOffset of type uint64 too large");
+      }
+      writer.uint32(96).uint64(message.beforeOffset);
+    }
+    if (message.ttlMs !== undefined) {
+      if (BigInt.asUintN(64, message.ttlMs) !== message.ttlMs) {
+        throw new globalThis.Error("value provided for field message.ttlMs of type uint64 too large");
+      }
+      writer.uint32(104).uint64(message.ttlMs);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ForkLogRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseForkLogRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.log = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.source = reader.string();
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.beforeOffset = reader.uint64() as bigint;
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.ttlMs = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ForkLogRequest>, I>>(base?: I): ForkLogRequest {
+    return ForkLogRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ForkLogRequest>, I>>(object: I): ForkLogRequest {
+    const message = createBaseForkLogRequest();
+    message.log = object.log ?? "";
+    message.source = object.source ?? "";
+    message.beforeOffset = (object.beforeOffset !== undefined && object.beforeOffset !== null)
+      ? BigInt(object.beforeOffset)
+      : undefined;
+    message.ttlMs = (object.ttlMs !== undefined && object.ttlMs !== null) ? BigInt(object.ttlMs) : undefined;
+    return message;
+  },
+};
+
+function createBaseForkLogResponse(): ForkLogResponse {
+  return { log: undefined, existed: undefined };
+}
+
+export const ForkLogResponse: MessageFns<ForkLogResponse> = {
+  encode(message: ForkLogResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.log !== undefined) {
+      LogDescription.encode(message.log, writer.uint32(82).fork()).join();
+    }
+    if (message.existed !== undefined) {
+      writer.uint32(88).bool(message.existed);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ForkLogResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseForkLogResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.log = LogDescription.decode(reader, reader.uint32());
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.existed = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ForkLogResponse>, I>>(base?: I): ForkLogResponse {
+    return ForkLogResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ForkLogResponse>, I>>(object: I): ForkLogResponse {
+    const message = createBaseForkLogResponse();
+    message.log = (object.log !== undefined && object.log !== null)
+      ? LogDescription.fromPartial(object.log)
+      : undefined;
+    message.existed = object.existed ?? undefined;
     return message;
   },
 };
@@ -5244,7 +5628,7 @@ export const CreatePartitionedLogRequest: MessageFns<CreatePartitionedLogRequest
 };
 
 function createBaseCreatePartitionedLogResponse(): CreatePartitionedLogResponse {
-  return { partitioned: undefined, logs: [] };
+  return { partitioned: undefined, logs: [], existed: undefined };
 }
 
 export const CreatePartitionedLogResponse: MessageFns<CreatePartitionedLogResponse> = {
@@ -5254,6 +5638,9 @@ export const CreatePartitionedLogResponse: MessageFns<CreatePartitionedLogRespon
     }
     for (const v of message.logs) {
       LogDescription.encode(v!, writer.uint32(90).fork()).join();
+    }
+    if (message.existed !== undefined) {
+      writer.uint32(96).bool(message.existed);
     }
     return writer;
   },
@@ -5287,6 +5674,14 @@ export const CreatePartitionedLogResponse: MessageFns<CreatePartitionedLogRespon
             message.logs.push(LogDescription.decode(reader, reader.uint32()));
             continue;
           }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.existed = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5308,6 +5703,7 @@ export const CreatePartitionedLogResponse: MessageFns<CreatePartitionedLogRespon
       ? PartitionedLogDescription.fromPartial(object.partitioned)
       : undefined;
     message.logs = object.logs?.map((e) => LogDescription.fromPartial(e)) || [];
+    message.existed = object.existed ?? undefined;
     return message;
   },
 };
@@ -5785,6 +6181,7 @@ function createBaseChangePartitionedLogRequest(): ChangePartitionedLogRequest {
     enablesCompaction: undefined,
     archive: undefined,
     keyPlacement: undefined,
+    contentType: undefined,
   };
 }
 
@@ -5816,6 +6213,9 @@ export const ChangePartitionedLogRequest: MessageFns<ChangePartitionedLogRequest
     }
     if (message.keyPlacement !== undefined) {
       writer.uint32(138).string(message.keyPlacement);
+    }
+    if (message.contentType !== undefined) {
+      writer.uint32(146).string(message.contentType);
     }
     return writer;
   },
@@ -5897,6 +6297,14 @@ export const ChangePartitionedLogRequest: MessageFns<ChangePartitionedLogRequest
             message.keyPlacement = reader.string();
             continue;
           }
+          case 18: {
+            if (tag !== 146) {
+              break;
+            }
+
+            message.contentType = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5930,6 +6338,7 @@ export const ChangePartitionedLogRequest: MessageFns<ChangePartitionedLogRequest
       ? Archive.fromPartial(object.archive)
       : undefined;
     message.keyPlacement = object.keyPlacement ?? undefined;
+    message.contentType = object.contentType ?? undefined;
     return message;
   },
 };
@@ -8752,6 +9161,30 @@ export const LogsDefinition = {
       requestType: ChangeLogRequest as typeof ChangeLogRequest,
       requestStream: false,
       responseType: ChangeLogResponse as typeof ChangeLogResponse,
+      responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([5, 97, 100, 109, 105, 110]) as Uint8Array] } },
+    },
+    /**
+     * Makes a log refuse further records with LOG_CLOSED, which cannot be undone. Readers get
+     * `is_closed` at its end. Succeeds if it is closed already.
+     */
+    closeLog: {
+      name: "CloseLog",
+      requestType: CloseLogRequest as typeof CloseLogRequest,
+      requestStream: false,
+      responseType: CloseLogResponse as typeof CloseLogResponse,
+      responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([7, 112, 114, 111, 100, 117, 99, 101]) as Uint8Array] } },
+    },
+    /**
+     * Creates a log that begins with the records of another one, without copying them. Also needs
+     * `consume` for the source. Succeeds if there is such a fork. Otherwise as CreateLog.
+     */
+    forkLog: {
+      name: "ForkLog",
+      requestType: ForkLogRequest as typeof ForkLogRequest,
+      requestStream: false,
+      responseType: ForkLogResponse as typeof ForkLogResponse,
       responseStream: false,
       options: { _unknownFields: { 407290: [new Uint8Array([5, 97, 100, 109, 105, 110]) as Uint8Array] } },
     },

@@ -71,6 +71,15 @@ export interface CheckKeysResponse {
   nextOffset?: number | undefined;
 }
 
+export interface FenceJsonRequest {
+  log: string;
+  /** As in AppendRequest. */
+  logId?: string | undefined;
+}
+
+export interface FenceJsonResponse {
+}
+
 export interface FindTimeRequest {
   log: string;
   /** As in AppendRequest. */
@@ -800,6 +809,116 @@ export const CheckKeysResponse: MessageFns<CheckKeysResponse> = {
     const message = createBaseCheckKeysResponse();
     message.hasMisplaced = object.hasMisplaced ?? false;
     message.nextOffset = object.nextOffset ?? undefined;
+    return message;
+  },
+};
+
+function createBaseFenceJsonRequest(): FenceJsonRequest {
+  return { log: "", logId: undefined };
+}
+
+export const FenceJsonRequest: MessageFns<FenceJsonRequest> = {
+  encode(message: FenceJsonRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.log !== "") {
+      writer.uint32(10).string(message.log);
+    }
+    if (message.logId !== undefined) {
+      writer.uint32(18).string(message.logId);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FenceJsonRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFenceJsonRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.log = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<FenceJsonRequest>, I>>(base?: I): FenceJsonRequest {
+    return FenceJsonRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<FenceJsonRequest>, I>>(object: I): FenceJsonRequest {
+    const message = createBaseFenceJsonRequest();
+    message.log = object.log ?? "";
+    message.logId = object.logId ?? undefined;
+    return message;
+  },
+};
+
+function createBaseFenceJsonResponse(): FenceJsonResponse {
+  return {};
+}
+
+export const FenceJsonResponse: MessageFns<FenceJsonResponse> = {
+  encode(_: FenceJsonResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FenceJsonResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFenceJsonResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<FenceJsonResponse>, I>>(base?: I): FenceJsonResponse {
+    return FenceJsonResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<FenceJsonResponse>, I>>(_: I): FenceJsonResponse {
+    const message = createBaseFenceJsonResponse();
     return message;
   },
 };
@@ -1546,6 +1665,18 @@ export const RequestServiceDefinition = {
       requestType: CheckKeysRequest as typeof CheckKeysRequest,
       requestStream: false,
       responseType: CheckKeysResponse as typeof CheckKeysResponse,
+      responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
+    },
+    /**
+     * Makes every leader of a log whose type has become JSON refuse other values. Needs protocol
+     * number 19.
+     */
+    fenceJson: {
+      name: "FenceJson",
+      requestType: FenceJsonRequest as typeof FenceJsonRequest,
+      requestStream: false,
+      responseType: FenceJsonResponse as typeof FenceJsonResponse,
       responseStream: false,
       options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
     },
