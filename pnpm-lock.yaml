@@ -39,6 +39,9 @@ importers:
       '@bufbuild/protobuf':
         specifier: 2.17.0
         version: 2.17.0
+      '@durable-streams/client':
+        specifier: 0.2.7
+        version: 0.2.7
       '@fastify/cors':
         specifier: 11.4.3
         version: 11.4.3
@@ -181,9 +184,6 @@ importers:
       '@commitlog/simulation':
         specifier: workspace:^
         version: link:../../packages/simulation
-      '@durable-streams/client':
-        specifier: 0.2.7
-        version: 0.2.7
       '@grpc/grpc-js':
         specifier: 1.14.7
         version: 1.14.7
@@ -388,6 +388,9 @@ importers:
       '@commitlog/client':
         specifier: workspace:^
         version: link:../apps/client
+      '@commitlog/http':
+        specifier: workspace:^
+        version: link:../packages/http
       '@commitlog/log':
         specifier: workspace:^
         version: link:../packages/log
@@ -403,6 +406,9 @@ importers:
       '@commitlog/timeline':
         specifier: workspace:^
         version: link:../packages/timeline
+      '@commitlog/web-page':
+        specifier: workspace:^
+        version: link:../packages/web-page
       '@durable-streams/client':
         specifier: 0.2.7
         version: 0.2.7
@@ -430,6 +436,9 @@ importers:
       kafkajs:
         specifier: 2.2.4
         version: 2.2.4
+      playwright-core:
+        specifier: 1.66.1
+        version: 1.66.1
       tsx:
         specifier: 'catalog:'
         version: 4.23.18
@@ -759,6 +768,9 @@ importers:
       '@commitlog/runtime':
         specifier: workspace:^
         version: link:../runtime
+      '@durable-streams/client':
+        specifier: 0.2.7
+        version: 0.2.7
       '@fastify/cors':
         specifier: 11.4.3
         version: 11.4.3
@@ -769,9 +781,6 @@ importers:
       '@commitlog/web-page':
         specifier: workspace:^
         version: link:../web-page
-      '@durable-streams/client':
-        specifier: 0.2.7
-        version: 0.2.7
       '@durable-streams/server-conformance-tests':
         specifier: 0.3.6
         version: 0.3.6(@opentelemetry/api@1.10.0)(@types/node@26.6.13)(@vitest/coverage-v8@5.1.2)(vite@8.4.6(@types/node@26.6.13)(esbuild@0.28.2)(jiti@2.7.0)(tsx@4.23.18)(yaml@2.9.1))

@@ -1,5 +1,5 @@
+import { follow, repeatingFetch } from '@commitlog/http/client';
 import { DurableStream, IdempotentProducer, stream } from '@durable-streams/client';
-import { follow, repeatingFetch } from '../../apps/agent/examples/durable-streams.mjs';
 import { BrowserPage, whyNoBrowser } from '../../apps/agent/test/node/browser-page.js';
 import { sum } from '../../scripts/kit/statistics.js';
 import { until } from '../cluster/waiting.js';
@@ -49,7 +49,7 @@ export class StreamClients {
     for (const live of readers) {
       const records: string[] = [];
       this.#received.push({ reader: live, records });
-      this.#reading.push(follow({ url, live }, (more) => records.push(...more)));
+      this.#reading.push(follow<string>({ url, live }, (more) => records.push(...more)));
     }
     const producing = Array.from({ length: producers }, (_, at) => this.#produce(`producer ${at}`));
     this.#producing = Promise.all(producing).then(() => {});

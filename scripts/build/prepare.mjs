@@ -39,6 +39,9 @@ const sources = Object.fromEntries(
 /** Modules that users import. They have types. */
 const modules = { index: 'apps/client/src/index.ts', testing: 'apps/agent/src/node/testing.ts' };
 
+/** The module `commitlog/browser`. */
+const forBrowsers = 'packages/http/src/client.ts';
+
 /** Programs find the texts and policies from the folder above their own. */
 const files = {
   'text/the-log': 'apps/cli/text/the-log.txt',
@@ -154,7 +157,26 @@ async function buildPrograms() {
   for (const name of readdirSync(join(root, 'dist/chunks'))) {
     if (!Object.hasOwn(metafile.outputs, `dist/chunks/${name}`)) rmSync(join(root, 'dist/chunks', name));
   }
-  writeFileSync(join(root, 'dist/third-party-licenses.txt'), licensesOf(Object.keys(metafile.inputs)));
+  const inputs = [...Object.keys(metafile.inputs), ...(await buildForBrowsers())];
+  writeFileSync(join(root, 'dist/third-party-licenses.txt'), licensesOf(inputs));
+}
+
+/** One file without imports, which a page can also load without a bundler. @returns its inputs */
+async function buildForBrowsers() {
+  const { metafile } = await build({
+    absWorkingDir: root,
+    entryPoints: [forBrowsers],
+    outfile: 'dist/lib/browser.js',
+    bundle: true,
+    minifyWhitespace: true,
+    lineLimit: 200,
+    format: 'esm',
+    platform: 'browser',
+    target: 'es2022',
+    metafile: true,
+    logLevel: 'warning',
+  });
+  return Object.keys(metafile.inputs);
 }
 
 /** Converts each built module, with its chunks, to one file of CommonJS. */
@@ -243,11 +265,14 @@ async function buildTypes() {
     plugins: [dts({ tsconfig: join(root, 'tsconfig.base.json'), compilerOptions: { paths, stripInternal: true } })],
   });
   const { output } = await bundle.generate({ format: 'es' });
-  // These types import nothing, unlike the server behind them.
-  const testing = ts.transpileDeclaration(readFileSync(join(root, modules.testing), 'utf8'), {});
+  // These types import nothing, unlike the code behind them.
+  const typesOf = (/** @type {string} */ path) =>
+    ts.transpileDeclaration(readFileSync(join(root, path), 'utf8'), {}).outputText;
+  const testing = typesOf(modules.testing);
+  writeFileSync(join(root, 'dist/lib/browser.d.ts'), typesOf(forBrowsers));
   for (const extension of ['d.ts', 'd.cts']) {
     writeFileSync(join(root, `dist/lib/index.${extension}`), output[0].code);
-    writeFileSync(join(root, `dist/lib/testing.${extension}`), testing.outputText);
+    writeFileSync(join(root, `dist/lib/testing.${extension}`), testing);
   }
 }
 

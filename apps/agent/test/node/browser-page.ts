@@ -1,9 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
-import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { type Browser, chromium, type Page } from 'playwright-core';
 
 /** Path of Debian's package. */
@@ -14,17 +11,11 @@ export const whyNoBrowser: string | undefined = existsSync(executablePath)
   ? undefined
   : `${executablePath} is missing: install Debian's package chromium`;
 
-const client = dirname(createRequire(import.meta.url).resolve('@durable-streams/client/package.json'));
-
-/** The scripts of the page, by path. */
-const scripts: Readonly<Record<string, string>> = {
-  '/client.js': join(client, 'dist/index.js'),
-  '/follow.js': fileURLToPath(new URL('../../examples/durable-streams.mjs', import.meta.url)),
-};
+/** The module `commitlog/browser`. */
+const script = new URL('../../../../dist/lib/browser.js', import.meta.url);
 
 const html = `<!doctype html>
 <title>Follows a stream</title>
-<script type="importmap">{ "imports": { "@durable-streams/client": "/client.js" } }</script>
 <script type="module">
   import { follow } from '/follow.js';
   globalThis.received = [];
@@ -32,7 +23,7 @@ const html = `<!doctype html>
   await follow({ url }, (values) => received.push(...values));
 </script>`;
 
-/** A page in a browser that follows a JSON stream with `@durable-streams/client`. */
+/** A page in a browser that follows a JSON stream. */
 export class BrowserPage {
   readonly #server: Server;
   readonly #browser: Browser;
@@ -47,8 +38,7 @@ export class BrowserPage {
   /** @param stream URL of the stream, which must allow pages from this machine */
   static async open(stream: string): Promise<BrowserPage> {
     const server = createServer(({ url = '/' }, response) => {
-      const script = scripts[url];
-      if (script === undefined) response.setHeader('content-type', 'text/html').end(html);
+      if (url !== '/follow.js') response.setHeader('content-type', 'text/html').end(html);
       else response.setHeader('content-type', 'text/javascript').end(readFileSync(script));
     });
     await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));

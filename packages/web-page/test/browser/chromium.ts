@@ -29,6 +29,8 @@ export async function openBrowser(): Promise<Browser> {
   const context = await chromium.launchPersistentContext(profile, {
     executablePath,
     headless: true,
+    // Test clusters have a CA of their own.
+    ignoreHTTPSErrors: true,
     timeout: waitMsMax,
     viewport: { width: 1440, height: 820 },
     args: [...flags, 'disable-component-update', 'disable-sync'].map((flag) => `--${flag}`),

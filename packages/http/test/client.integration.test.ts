@@ -1,7 +1,7 @@
-import { createGateway, type GatewayComponents, MemoryStreamStore } from '@commitlog/http';
 import { nodeClock as clock } from '@commitlog/runtime/node';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { follow, openProducer, repeatingFetch } from '../../examples/durable-streams.mjs';
+import { follow, openProducer, repeatingFetch } from '../src/client.js';
+import { createGateway, type GatewayComponents, MemoryStreamStore } from '../src/index.js';
 
 const headers = { 'content-type': 'application/json' };
 const closing = { method: 'POST', headers: { 'stream-closed': 'true' } };
