@@ -423,7 +423,7 @@ export class Agent {
         hasLeader: () => node.view.leader !== undefined,
         riskOf: async (log) => node.logs.riskOf(log, await node.inSync.recent()),
         searchNames: (search) => searchNames(search, { store: node.system.store, clock }),
-        cursorsIn: (logs) => cursorsIn(logs, { store: node.system.store, clock }),
+        cursorsIn: (logs, keysMax) => cursorsIn(logs, { store: node.system.store, clock }, keysMax),
         askStatus: (other, context) => node.statusOf(other, context),
         timeline: {
           address: { ...configuration['admin-addr'], port: this.#admin!.port },

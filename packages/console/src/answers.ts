@@ -21,6 +21,8 @@ export interface ShownLog {
   readonly isCompacted?: boolean;
   /** Whether it is a partition of a log that has grown. Default: false. */
   readonly hasGrown?: boolean;
+  /** Whether it is a fork that still begins with the records of its source, before `start`. */
+  readonly sharesRecords?: boolean;
   /** Size on one node. */
   readonly bytes?: number;
   /** Only for a log with an archive. */
@@ -75,21 +77,26 @@ export interface LogAnswer extends ShownLog {
 }
 
 /** Quantities have the form that the command line takes, such as `30d`. */
-export interface ShownSettings {
-  /** As `log-id` of an action, it protects a new log with the same name. */
-  readonly logId?: string;
-  /** Whether they can be changed, and the log deleted: `default` belongs to the cluster. */
-  readonly isFixed: boolean;
+export interface ShownStorage {
   /** Number of nodes that should store the log. */
   readonly replicas: number;
-  /** The nodes that store it. Empty before the first append. */
-  readonly nodes: readonly string[];
   /** Maximum age of a record. Absent: unlimited. */
   readonly retention?: string;
   /** Maximum size of the log on a node. Absent: unlimited. */
   readonly maxBytes?: string;
   /** Age at which records are archived, or `off`. Absent if the log never had an archive. */
   readonly archiveAfter?: string;
+}
+
+export interface ShownSettings extends ShownStorage {
+  /** As `log-id` of an action, it protects a new log with the same name. */
+  readonly logId?: string;
+  /** Whether they can be changed, and the log deleted: `default` belongs to the cluster. */
+  readonly isFixed: boolean;
+  /** The nodes that store it. Empty before the first append. */
+  readonly nodes: readonly string[];
+  /** The partitions that have other settings than their log. Absent if there are none. */
+  readonly exceptions?: readonly (ShownStorage & { readonly log: string })[];
   readonly contentType: string;
   /** Absent: the log is not deleted by itself. */
   readonly ttl?: string;
@@ -123,6 +130,8 @@ export interface RecordsAnswer {
   readonly next: number;
   /** Offset of the next record that is appended. */
   readonly end: number;
+  /** The id of an open transaction that holds back the records after `end`. */
+  readonly blockedBy?: string | undefined;
   /** The `next` of each partition of a partitioned log. Then `next` and `end` are sums. */
   readonly offsets?: readonly number[];
   /** With this as `log-id`, a request fails if another log has taken the name. */
@@ -148,6 +157,8 @@ export interface SearchedRange {
   readonly from: number;
   readonly to: number;
   readonly end: number;
+  /** The id of an open transaction that holds back the records after `end`. */
+  readonly blockedBy?: string | undefined;
 }
 
 /** Response to `console/values`: the newest records of the keys that are not deleted. */
@@ -374,8 +385,8 @@ export interface ShownCursor {
  * are those of the command that does the same.
  */
 export interface ActionResults {
-  readonly 'create-log': object;
-  readonly 'change-log': object;
+  readonly 'create-log': { readonly existed?: boolean | undefined };
+  readonly 'change-log': { readonly isUnchanged?: boolean };
   readonly 'grow-log': object;
   readonly 'compact-log': object;
   readonly 'trim-log': {
@@ -411,6 +422,25 @@ export interface ActionResults {
   };
 }
 
+/** Response to `console/trim-losses` and `retention-losses`, which check an action's parameters. */
+export interface LossesAnswer {
+  /** Absent if the log does not answer. */
+  readonly losses?: Losses;
+}
+
+/** The records that an action would remove now. */
+export interface Losses {
+  readonly records: number;
+  /** The number comes from a size, or includes offsets whose records compaction has removed. */
+  readonly isEstimate: boolean;
+  /** The groups that have not finished some of them, with the number of those. */
+  readonly groups: readonly { readonly name: string; readonly records: number }[];
+  /** Number of such groups that the visitor may not see. */
+  readonly otherGroups: number;
+  /** The first forks of the log, which lose the records that they share. */
+  readonly forks?: LogAnswer['forks'] | undefined;
+}
+
 export interface MovedCursor {
   readonly log: string;
   /** Absent if the group had no cursor in the log. */
@@ -418,4 +448,6 @@ export interface MovedCursor {
   readonly to: number;
   /** Number of finished records that the group gets again. Default: 0. */
   readonly repeated?: number;
+  /** Number of unfinished records that it no longer gets. Default: 0. */
+  readonly skipped?: number;
 }

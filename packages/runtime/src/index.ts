@@ -53,6 +53,14 @@ export {
 } from './quantity.js';
 export { Queue } from './queue.js';
 export { type Random, randomBelow } from './random.js';
+export {
+  FilterError,
+  type FilteredRecord,
+  isText,
+  type RecordFilter,
+  recordFilter,
+  textFilter,
+} from './record-filters.js';
 export { type Repetition, repeat } from './repeat.js';
 export { exposureOf } from './secret-file.js';
 export { editDistance, nameAdvice } from './spelling.js';

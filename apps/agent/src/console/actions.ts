@@ -1,13 +1,15 @@
-import { archiveAgeSyntax, archiveConflict, parseArchiveAge, requireLogName } from '@commitlog/api';
+import { isDeepStrictEqual } from 'node:util';
+import { requireLogName } from '@commitlog/api';
 import type { LogSettings } from '@commitlog/broker';
 import type { ActionResults } from '@commitlog/console';
-import { byteUnits, clearerUnit, parseQuantity, timeUnits, type Units } from '@commitlog/runtime';
+import { timeUnits } from '@commitlog/runtime';
 import { appendRecord } from './append.js';
 import { requestRuns } from './compaction.js';
 import { deleteGroup, pauseGroup, resetGroup, resumeGroup } from './cursors.js';
 import { retryJob, skipJob } from './jobs.js';
+import { limitOf, settingsOf } from './log-settings.js';
 import { namedLog } from './named-log.js';
-import { invalid, isSet, type Parameters, wholeNumber } from './parameters.js';
+import { invalid, isSet, wholeNumber } from './parameters.js';
 import { replayGroup } from './replay.js';
 import type { ConsoleRequest } from './request.js';
 import { cancelEntry, setEntry } from './schedules.js';
@@ -26,17 +28,13 @@ export const actions: Actions = {
       throw invalid('hash', 'only a partitioned log has one: enter a number of partitions');
     const contentType = parameters['content-type'];
     const ttlMs = limitOf(parameters, 'ttl', timeUnits);
-    await session.logs.create(parameters.log ?? '', settingsOf(parameters), {
+    const { existed } = await session.logs.create(parameters.log ?? '', settingsOf(parameters), {
       ...(contentType !== undefined && { contentType }),
       ...(ttlMs !== undefined && { ttlSeconds: ttlMs / 1000 }),
     });
-    return {};
+    return { existed };
   },
-  'change-log': async (request) => {
-    const { parameters, session } = request;
-    await session.logs.update(await namedLog(request, 'admin'), (before) => settingsOf(parameters, before));
-    return {};
-  },
+  'change-log': changeLog,
   'grow-log': async ({ parameters, session }) => {
     const { log: name = '', 'log-id': id } = parameters;
     const flags = { isUnordered: isSet(parameters, 'unordered'), isDryRun: isSet(parameters, 'dry-run') };
@@ -79,50 +77,19 @@ async function createPartitioned(request: ConsoleRequest): Promise<ActionResults
     settings: settingsOf(parameters),
     refusesOrdinaryLogs: true,
   };
-  await session.logs.partitioned.open(name, wanted);
-  return {};
+  return { existed: (await session.logs.partitioned.open(name, wanted)).existed };
 }
 
-/** @param before has the limits and ages that stay if no parameter changes them */
-function settingsOf(parameters: Parameters, before?: LogSettings): Partial<LogSettings> {
-  const { replicas, retention: age, 'max-bytes': size, 'archive-after': archiveAge } = parameters;
-  const maxAgeMs = age === undefined ? before?.retention.maxAgeMs : limitOf(parameters, 'retention', timeUnits);
-  const maxBytes = size === undefined ? before?.retention.maxBytes : limitOf(parameters, 'max-bytes', byteUnits);
-  const retention = { ...(maxAgeMs !== undefined && { maxAgeMs }), ...(maxBytes !== undefined && { maxBytes }) };
-  const archive = archiveAge === undefined ? undefined : archiveOf(archiveAge);
-  const conflict = archiveConflict(maxAgeMs, (archive ?? before?.archive)?.afterMs);
-  if (conflict !== undefined && (age ?? archiveAge) !== undefined) throw invalid('retention', conflict);
-  const turnsCompactionOn = isSet(parameters, 'compact') && before?.compaction === undefined;
-  if (turnsCompactionOn && (maxAgeMs ?? maxBytes) !== undefined && (age ?? size) === undefined) {
-    throw invalid('compact', 'the retention would also remove the current value of a key: lift it, or give it again');
-  }
-  return {
-    // The catalog checks the values.
-    ...(replicas !== undefined && { replicas: wholeNumber(parameters, 'replicas') as LogSettings['replicas'] }),
-    ...((age !== undefined || size !== undefined) && { retention }),
-    ...(isSet(parameters, 'compact') && { compaction: before?.compaction ?? {} }),
-    ...(archive && { archive }),
+async function changeLog(request: ConsoleRequest): Promise<ActionResults['change-log']> {
+  const { parameters, session } = request;
+  const log = await namedLog(request, 'admin');
+  // A partition can have other settings than its log.
+  const allSettings = async (): Promise<readonly (LogSettings | undefined)[]> => {
+    if (log.partitioned === undefined) return [(await session.logs.describe(log.name)).log.settings];
+    const { partitioned, logs } = await session.logs.partitioned.describe(log.name);
+    return [partitioned, ...logs].map((each) => each?.settings);
   };
-}
-
-function archiveOf(age: string): NonNullable<LogSettings['archive']> {
-  requireClearUnit('archive-after', age, timeUnits);
-  const afterMs = parseArchiveAge(age);
-  if (afterMs !== undefined) return afterMs === 'off' ? {} : { afterMs };
-  throw invalid('archive-after', `expected ${archiveAgeSyntax}, got "${age.slice(0, 100)}"`);
-}
-
-/** @returns `undefined` if there is no limit */
-function limitOf(parameters: Parameters, name: string, units: Units): number | undefined {
-  const text = parameters[name];
-  if (text === undefined || text === 'unlimited') return undefined;
-  requireClearUnit(name, text, units);
-  const value = parseQuantity(text, units);
-  if (value !== undefined && Number.isSafeInteger(value) && value > 0) return value;
-  throw invalid(name, `expected ${units.examples}, or unlimited, got "${text.slice(0, 100)}"`);
-}
-
-function requireClearUnit(name: string, text: string, units: Units): void {
-  const clearer = clearerUnit(text, units);
-  if (clearer !== undefined) throw invalid(name, `expected ${clearer}, got "${text.slice(0, 100)}"`);
+  const before = await allSettings();
+  await session.logs.update(log, (current) => settingsOf(parameters, current));
+  return isDeepStrictEqual(before, await allSettings()) ? { isUnchanged: true } : {};
 }

@@ -26,12 +26,13 @@ export async function resetGroup(request: ConsoleRequest): Promise<ActionResults
       ? planned
       : await services.groupsService.resetGroup({ ...wanted, only, isDryRun: false }, context);
   return {
-    logs: logs.map(({ log: name, oldCursor, newCursor, repeated }) => {
+    logs: logs.map(({ log: name, oldCursor, newCursor, repeated, skipped }) => {
       return {
         log: name,
         to: Number(newCursor),
         ...(oldCursor !== undefined && { from: Number(oldCursor) }),
         ...(repeated !== undefined && { repeated: Number(repeated) }),
+        ...(skipped !== undefined && { skipped: Number(skipped) }),
       };
     }),
   };

@@ -1,5 +1,5 @@
 import { sumArchives } from '@commitlog/api';
-import type { CatalogEntry, CatalogLog, PartitionedLog } from '@commitlog/broker';
+import { type CatalogEntry, type CatalogLog, type PartitionedLog, startOf } from '@commitlog/broker';
 import type { LogAnswer, ShownLog } from '@commitlog/console';
 import type { GroupCursor } from '@commitlog/groups';
 import { untilAborted } from '@commitlog/runtime';
@@ -50,6 +50,7 @@ async function ofLog(entry: CatalogEntry, cursors: readonly GroupCursor[], reque
     ...state,
     ...(isCompacted && { isCompacted }),
     ...(entry.log.partition?.earlierCounts && { hasGrown: true }),
+    ...(start > 0 && start === startOf(entry.log) && { sharesRecords: true }),
     ...(risk && { risk }),
     ...(deadLetters.length > 0 && { deadLetters }),
   };

@@ -31,6 +31,7 @@ export class LogScan {
   #at: number;
   /** Number of offsets in the next step back. In a compacted log, many may have no record. */
   #width = step.recordsMax;
+  #blockedBy: string | undefined;
 
   private constructor(
     call: Call,
@@ -59,13 +60,15 @@ export class LogScan {
     const bounds = { start: Math.min(start, end), end, isBackward: from === undefined };
     const scan = new LogScan({ ...call, logId: first.logId }, bounds, session);
     if (!bounds.isBackward) scan.lineage = first.lineage;
+    if (before === undefined) scan.#blockedBy = first.blockedBy;
     if (firstWidth !== undefined) scan.#width = firstWidth;
     return scan;
   }
 
   get range(): SearchedRange {
     const [from, to] = this.#isBackward ? [this.#at, this.#end] : [this.#start, this.#at];
-    return { start: this.#start, from, to, end: this.#end };
+    const blockedBy = this.#blockedBy;
+    return { start: this.#start, from, to, end: this.#end, ...(blockedBy !== undefined && { blockedBy }) };
   }
 
   /** Number of offsets that are not covered. */

@@ -1,8 +1,9 @@
+import { isDeepStrictEqual } from 'node:util';
 import { ApiError, isLogName, requireLogName, sourceNameOf } from '@commitlog/api';
 import { formerSourceOf } from '@commitlog/auth/server';
 import type { Action, CatalogEntry, CatalogLog, NamedLogs } from '@commitlog/broker';
 import { contentTypeOf, partitionedNameOf, scheduleObstacleOf, traitsOf, withCatalog } from '@commitlog/broker';
-import type { LogAnswer, LogsAnswer, ShownSettings } from '@commitlog/console';
+import type { LogAnswer, LogsAnswer, ShownSettings, ShownStorage } from '@commitlog/console';
 import { byteUnits, defaultContentType, exactText, timeUnits, untilAborted } from '@commitlog/runtime';
 import { compactionOf } from './compaction.js';
 import { figuresOf, type LogRow } from './log-figures.js';
@@ -133,6 +134,7 @@ export async function logOf(request: ConsoleRequest): Promise<LogAnswer> {
   const settings = partitioned
     ? {
         ...settingsOf(partitioned, entries),
+        ...exceptionsOf(partitioned, entries),
         hash: partitioned.hash,
         contentType: partitioned.contentType ?? defaultContentType,
       }
@@ -170,18 +172,33 @@ function settingsOf(
   log: Pick<CatalogLog, 'id' | 'name' | 'settings' | 'stream'>,
   entries: readonly CatalogEntry[],
 ): Omit<ShownSettings, 'contentType'> {
-  const { maxAgeMs, maxBytes } = log.settings.retention;
   const replicas = entries.flatMap((entry) => entry.replicas);
-  const { archive } = log.settings;
   const ttlSeconds = log.stream?.ttlSeconds;
   return {
     logId: log.id,
     isFixed: traitsOf(log.name).fixed !== undefined,
-    replicas: log.settings.replicas,
     nodes: [...new Set(replicas.filter(({ state }) => state !== 'left').map(({ node }) => node))].sort(),
+    ...storageOf(log),
+    ...(ttlSeconds !== undefined && { ttl: exactText(ttlSeconds * 1000, timeUnits) }),
+  };
+}
+
+function storageOf({ settings: { replicas, retention, archive } }: Pick<CatalogLog, 'settings'>): ShownStorage {
+  const { maxAgeMs, maxBytes } = retention;
+  return {
+    replicas,
     ...(maxAgeMs !== undefined && { retention: exactText(maxAgeMs, timeUnits) }),
     ...(maxBytes !== undefined && { maxBytes: exactText(maxBytes, byteUnits) }),
     ...(archive && { archiveAfter: archive.afterMs === undefined ? 'off' : exactText(archive.afterMs, timeUnits) }),
-    ...(ttlSeconds !== undefined && { ttl: exactText(ttlSeconds * 1000, timeUnits) }),
   };
+}
+
+function exceptionsOf(
+  all: Pick<CatalogLog, 'settings'>,
+  partitions: readonly CatalogEntry[],
+): Pick<ShownSettings, 'exceptions'> {
+  const different = partitions.filter(({ log }) => !isDeepStrictEqual(storageOf(log), storageOf(all)));
+  return different.length === 0
+    ? {}
+    : { exceptions: different.map(({ log }) => ({ log: log.name, ...storageOf(log) })) };
 }

@@ -16,6 +16,8 @@ export interface SomeRecords {
   readonly next: number;
   /** The stable end of the log. */
   readonly end: number;
+  /** The id of the open transaction that holds back the records after that end. */
+  readonly blockedBy: string | undefined;
   /** Trims or retention have removed the records before this offset. 0 if that is unknown. */
   readonly trimmedOffset: number;
   /** Size of the batches that were read. */
@@ -38,6 +40,7 @@ export async function readSome(
   if (typeof options.from === 'object' && 'offset' in options.from) next = options.from.offset;
   let logId: string | undefined;
   let lineage: string | undefined;
+  let blockedBy: string | undefined;
   // The limit is for the decompressed size.
   for await (const slice of session.read(call, {
     ...options,
@@ -55,7 +58,8 @@ export async function readSome(
     const isFull = records.length === recordsMax;
     next = isFull ? records.at(-1)!.offset + 1 : slice.nextOffset;
     end = stableEndOf(slice);
+    blockedBy = slice.blockedBy?.id;
     if (isFull || bytes >= bytesMax || next >= before || isBlocked(slice)) break;
   }
-  return { records, next, end, trimmedOffset, bytes, lineage, ...(logId !== undefined && { logId }) };
+  return { records, next, end, blockedBy, trimmedOffset, bytes, lineage, ...(logId !== undefined && { logId }) };
 }

@@ -1,6 +1,7 @@
 import { type Buffer, isUtf8 } from 'node:buffer';
 import type { ShownBytes, ShownRecord } from '@commitlog/console';
 import { isTombstone, type RecordView } from '@commitlog/record';
+import { isText } from '@commitlog/runtime';
 
 const shownBytesMax = 64 * 1024;
 
@@ -44,18 +45,9 @@ export function inTimeOrder(records: readonly ShownRecord[]): ShownRecord[] {
   return timed.sort((one, other) => one.atMs - other.atMs).map(({ record }) => record);
 }
 
-export function isText(bytes: Buffer): boolean {
-  return isUtf8(bytes) && !bytes.subarray(0, shownBytesMax).some(isBinary);
-}
-
 export function shownBytes(all: Buffer, bytesMax: number): ShownBytes {
   // The last character of the part may be incomplete.
   const part = all.subarray(0, bytesMax);
   const size = { bytes: all.length, isCut: all.length > bytesMax };
   return isText(all) ? { text: part.toString(), ...size } : { hex: part.toString('hex'), ...size };
-}
-
-/** A control character that text does not have (WHATWG MIME Sniffing, "binary data byte"). */
-function isBinary(byte: number): boolean {
-  return byte < 0x20 && !'\t\n\f\r\u001b'.includes(String.fromCharCode(byte));
 }

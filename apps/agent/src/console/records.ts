@@ -70,5 +70,6 @@ function merged(parts: readonly RecordsAnswer[], last: number | undefined): Reco
   } else records = all.slice(Math.max(all.length - last, 0));
   const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0);
   const lineage = parts.map((part) => part.lineage).join();
-  return { records, offsets, lineage, next: sum(offsets), end: sum(parts.map(({ end }) => end)) };
+  const blockedBy = parts.find((part) => part.blockedBy !== undefined)?.blockedBy;
+  return { records, offsets, lineage, blockedBy, next: sum(offsets), end: sum(parts.map(({ end }) => end)) };
 }

@@ -24,7 +24,7 @@ export interface ConsoleRequest {
     isWanted: (name: string) => boolean;
   }) => Promise<readonly string[]>;
   /** The cursors of consumer groups in logs with these ids. */
-  readonly cursorsIn: (logs: ReadonlySet<string>) => Promise<readonly GroupCursor[]>;
+  readonly cursorsIn: (logs: ReadonlySet<string>, keysMax?: number) => Promise<readonly GroupCursor[]>;
   /** Asks a node for its view of the cluster. */
   readonly askStatus: (node: string, context: CallContext) => Promise<adminV1.GetClusterStatusResponse>;
   /** Where this node serves the timeline, and whether to other machines, too. */

@@ -3,14 +3,15 @@ import { ApiError, type CallContext } from '@commitlog/api';
 import type { Broker } from '@commitlog/broker';
 import { consolePage } from '@commitlog/console';
 import { type Body, BodyMemory, type GatewayComponents, readBody, StreamError } from '@commitlog/http';
-import { TaskLimit } from '@commitlog/runtime';
+import { FilterError, TaskLimit } from '@commitlog/runtime';
 import type { HttpAccess } from '../security/http-access.js';
 import { httpCaller } from '../security/http-access.js';
 import { actions } from './actions.js';
 import { groupOf, groupsOf } from './groups.js';
 import { logOf, logsOf } from './logs.js';
+import { retentionLossesOf, trimLossesOf } from './losses.js';
 import { nodesOf } from './nodes.js';
-import { parametersIn } from './parameters.js';
+import { invalid, parametersIn } from './parameters.js';
 import { recordsOf } from './records.js';
 import type { Answer, ConsoleRequest } from './request.js';
 import { scheduleOf } from './schedules.js';
@@ -34,6 +35,8 @@ const queries: Readonly<Record<string, Answer>> = {
   download: downloadOf,
   values: valuesOf,
   schedule: scheduleOf,
+  'trim-losses': trimLossesOf,
+  'retention-losses': retentionLossesOf,
   groups: groupsOf,
   group: groupOf,
   transactions: transactionsOf,
@@ -45,7 +48,8 @@ const deadlineMs = 10_000;
 const longDeadlineMs = 30_000;
 /** Without a leader, a query soon answers with what this node knows. */
 const leaderlessDeadlineMs = 2000;
-const bodyBytesMax = 1024 * 1024;
+/** JSON has up to six bytes for each byte of a record, whose usual limit is 1 MiB. */
+const bodyBytesMax = 8 * 1024 * 1024;
 /** Number of searches, downloads and lists of values that a node works on at the same time. */
 const searchesMax = 4;
 
@@ -58,7 +62,7 @@ export function consoleRoutes({
 }: ConsoleComponents): NonNullable<GatewayComponents['routes']> {
   const { clock } = components;
   const searches = new TaskLimit(searchesMax);
-  const bodyLimits = { bytesMax: bodyBytesMax, memory: new BodyMemory(8 * bodyBytesMax), clock };
+  const bodyLimits = { bytesMax: bodyBytesMax, memory: new BodyMemory(4 * bodyBytesMax), clock };
   return (server) => {
     // Relative, because a proxy may add a prefix to all paths.
     server.get('/', (_request, reply) => reply.redirect('console'));
@@ -105,6 +109,7 @@ export function consoleRoutes({
             const host = String(headers['x-forwarded-host'] ?? headers.host ?? headers[':authority']);
             return await answer({ ...components, parameters, session, context, host, searches });
           } catch (error) {
+            if (error instanceof FilterError) throw refusalOf(invalid(error.part, error.message));
             throw error instanceof ApiError ? refusalOf(error) : error;
           } finally {
             session.close();

@@ -1,10 +1,9 @@
 import type { SearchAnswer } from '@commitlog/console';
 import type { RecordView } from '@commitlog/record';
-import { sleep } from '@commitlog/runtime';
+import { recordFilter, sleep } from '@commitlog/runtime';
 import { LogScan } from './log-scan.js';
 import { eachPartition, namedLog } from './named-log.js';
-import { offsetsOf, type Parameters, placesOf } from './parameters.js';
-import { fieldFilter, textFilter } from './record-filters.js';
+import { offsetsOf, placesOf } from './parameters.js';
 import { inTimeOrder, shownRecord, wholeRecord } from './record-forms.js';
 import type { ConsoleRequest } from './request.js';
 
@@ -48,7 +47,7 @@ async function search<Found extends object>(
   const { parameters, context, session, clock } = request;
   context.signal.throwIfAborted();
   const log = await namedLog(request, 'consume');
-  const matches = matcherOf(parameters);
+  const matches = recordFilter(parameters);
   const [places, ends] = [placesOf(parameters, log), offsetsOf(parameters, 'before', log)];
   const parts = await eachPartition(log, request, async (call, partition) => {
     const entry = await session.names.entryOf(log.logs[partition]!, log.partitioned);
@@ -89,11 +88,4 @@ async function search<Found extends object>(
     lineage: parts.map(({ scan }) => scan.lineage).join(),
     ...(logId !== undefined && { logId }),
   };
-}
-
-function matcherOf(parameters: Parameters): (record: RecordView) => boolean {
-  const [hasText, hasFields] = [textFilter(parameters, 'text'), fieldFilter(parameters)];
-  return (record) =>
-    (hasText(record.key) || hasText(record.value) || record.headers.some(({ value }) => hasText(value))) &&
-    hasFields(record.value);
 }

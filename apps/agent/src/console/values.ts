@@ -9,11 +9,10 @@ import { ApiError } from '@commitlog/api';
 import type { Session } from '@commitlog/broker';
 import type { ShownRecord, ValuesAnswer } from '@commitlog/console';
 import { isLocalTombstone, isTombstone, type RecordView, recordsFrom } from '@commitlog/record';
-import { hasErrorCode, sleep } from '@commitlog/runtime';
+import { hasErrorCode, sleep, textFilter } from '@commitlog/runtime';
 import { LogScan } from './log-scan.js';
 import { eachPartition, type NamedLog, namedLog } from './named-log.js';
 import { invalid, wholeNumber } from './parameters.js';
-import { textFilter } from './record-filters.js';
 import { shownRecord } from './record-forms.js';
 import type { ConsoleRequest } from './request.js';
 import { budget } from './search.js';
@@ -63,7 +62,7 @@ class ValueScan {
   constructor(log: NamedLog, request: ConsoleRequest) {
     this.#log = log;
     this.#request = request;
-    this.#isWanted = textFilter(request.parameters, 'key');
+    this.#isWanted = textFilter(request.parameters.key ?? '');
     this.#limit = wholeNumber(request.parameters, 'limit');
     if (this.#limit < 1 || this.#limit > rowsMax)
       throw invalid('limit', `expected 1 to ${rowsMax}, got ${this.#limit}`);

@@ -135,7 +135,9 @@ it('the console shows and changes the logs of a running server', async () => {
   expect(await act('change-log?log=orders&archive-after=90d')).toMatch(/^400 .*before they are archived/);
   expect(await act('create-log?log=brief&retention=1d&archive-after=2d')).toMatch(/^400 .*before they are archived/);
   expect(await act('create-log?log=brief&ttl=6m')).toMatch('400 ttl: expected min for minutes');
-  expect(await act('reset-group?group=mailer&log=chat/42&to=1')).toEqual({ logs: [{ log: 'chat/42', to: 1 }] });
+  expect(await act('reset-group?group=mailer&log=chat/42&to=1')).toEqual({
+    logs: [{ log: 'chat/42', to: 1, skipped: 1 }],
+  });
   expect(await get('groups')).toEqual({
     groups: [{ name: 'mailer', members: 0, logs: 1, lag: 1, unfinished: 1 }],
     next: '',

@@ -13,6 +13,7 @@ import { type LogClientOptions, openTarget, type Target, withClient, withLogFlag
 import { findPartitioned, partitionNames } from '../log-lists.js';
 import { requireGoing } from '../pause.js';
 import { delimiterOption } from '../records/delimiter.js';
+import { type Matcher, matcherOf } from '../records/matcher.js';
 import { type Place, place, readFrom } from '../records/place.js';
 import { type PrintingOptions, printerOf, recordFormat } from '../records/record-printer.js';
 
@@ -20,6 +21,8 @@ interface ReadingOptions extends LogClientOptions, PrintingOptions {
   readonly follow?: boolean;
   readonly limit?: number;
   readonly linearizable?: boolean;
+  readonly contains?: string;
+  readonly fields?: string;
 }
 
 interface ConsumeOptions extends Omit<ReadingOptions, 'log'> {
@@ -51,7 +54,7 @@ export function consumeCommand(parent: Command, invocation: Invocation): void {
       'start, end, an offset, a time ("2026-01-31 12:00", local unless it ends with Z or +01:00), or a duration before now (15min)',
       place,
     )
-    .option('--last <number>', 'start this number of records before the end', integer())
+    .option('--last <number>', 'start this number of records before the end, also with a filter', integer())
     .option(
       '--log <name>',
       "name of the log (default: default); with --group, also a pattern such as 'orders/*', and may be repeated",
@@ -62,6 +65,8 @@ export function consumeCommand(parent: Command, invocation: Invocation): void {
       'join a consumer group, and continue after the last record that it has processed',
       nonEmpty,
     )
+    .option('--contains <text>', 'only records whose key, value or header values contain this text, in any case')
+    .option('--fields <conditions>', "only JSON values that meet conditions such as 'status = paid and total > 100'")
     .option('--no-follow', 'with --group: end when all records are processed')
     .addHelpText(
       'after',
@@ -73,7 +78,8 @@ log, and the next run continues there. --from applies to logs that the group has
 Examples:
   commitlog consume
   commitlog consume --last 10 --format line
-  commitlog consume --from 15min --follow | grep error
+  commitlog consume --from 15min --follow --contains error
+  commitlog consume --log orders --fields 'customer.city = "New York"'
   commitlog consume --from 1000 --limit 10 --output ndjson
   commitlog consume --delimiter '\\0' | xargs -0 ls -d
   commitlog consume --group billing --log orders`,
@@ -125,8 +131,9 @@ async function consumeAsMember(
   options: Omit<ConsumeOptions, 'log' | 'from' | 'group'> & Pick<MemberOptions, 'group' | 'logs'> & { from: ReadFrom },
   invocation: Invocation,
 ): Promise<void> {
-  const wrong = options.last === undefined ? options.linearizable && '--linearizable' : '--last';
-  if (wrong) throw new CommandError('usage', `${wrong} and --group contradict each other: leave one of them out`);
+  // With a filter, the group would count the other records as processed.
+  const wrong = (['last', 'linearizable', 'contains', 'fields'] as const).find((flag) => options[flag] !== undefined);
+  if (wrong) throw new CommandError('usage', `--${wrong} and --group contradict each other: leave one of them out`);
   const { from, follow = true, limit = Number.POSITIVE_INFINITY, ...others } = options;
   const settings = { ...others, follow, limit, from: from as MemberOptions['from'] };
   await withClient(options, invocation, async (client, signal) => {
@@ -149,11 +156,12 @@ async function refuseSharedOffset(client: Commitlog, { from, logs }: MemberOptio
 }
 
 function consume(options: ReadingFrom, invocation: Invocation): Promise<void> {
+  const matches = matcherOf(options);
   return withClient(options, invocation, async (client, signal) => {
     const target = await openTarget(client, options.log, signal);
     const parts = await partsOf(target, signal);
     if (parts !== undefined) refuseOffset(options.from, parts);
-    await print(target.log, { ...options, isOneLog: parts === undefined }, signal, invocation);
+    await print(target.log, { ...options, matches, isOneLog: parts === undefined }, signal, invocation);
   });
 }
 
@@ -178,27 +186,30 @@ function refuseOffset(from: ReadFrom, logs: readonly string[]): void {
 
 async function print(
   log: LogHandle,
-  options: ReadingFrom & { readonly isOneLog: boolean },
+  options: ReadingFrom & { readonly isOneLog: boolean; readonly matches: Matcher | undefined },
   interruption: AbortSignal,
   { world: { out }, format }: Invocation,
 ): Promise<void> {
-  const { from, follow = false, limit = Number.POSITIVE_INFINITY, linearizable = false, isOneLog } = options;
+  const { from, follow = false, limit = Number.POSITIVE_INFINITY, linearizable = false, isOneLog, matches } = options;
   const reading = log.read({
     from,
     follow: follow && limit > 0,
     signal: AbortSignal.any([interruption, out.closed]),
-    // The batches of several logs take no limit.
-    ...(isOneLog && { limit }),
+    // The batches of several logs take no limit, and a filter needs more records than it prints.
+    ...(isOneLog && (matches === undefined || limit === 0) && { limit }),
     ...(linearizable && { consistency: 'linearizable' }),
   });
   const printed = await printerOf(format, options, out);
   out.write(printed.head);
   let left = limit;
+  /** The offset after the record that has reached the limit. */
+  let stopOffset: number | undefined;
   try {
     if (limit === 0 && !isOneLog) return;
     for await (const { records, partition, log: letterLog } of reading.batches()) {
-      const shown = records.slice(0, left);
+      const shown = (matches ? records.filter(matches) : records).slice(0, left);
       left -= shown.length;
+      if (matches && left === 0 && shown.length > 0) stopOffset = shown.at(-1)!.offset + 1;
       out.write(printed.records(shown, letterLog ?? (isOneLog ? undefined : partitionName(log.name, partition!))));
       await out.drained();
       if (left === 0 || out.isClosed) break;
@@ -209,6 +220,6 @@ async function print(
     throw error;
   } finally {
     // Complete the JSON, also after an error.
-    if (!out.isClosed) out.write(printed.tail(isOneLog ? reading.nextOffset : undefined));
+    if (!out.isClosed) out.write(printed.tail(isOneLog ? (stopOffset ?? reading.nextOffset) : undefined));
   }
 }

@@ -161,8 +161,13 @@ function printMoved(
   const text =
     moved.length === 0
       ? `group "${name}" has no such log\n`
-      : `${what} in ${some(moved.length, 'log')}\n\n${table(columns, rows)}${repeatedText(moved, { name, dryRun })}`;
+      : `${what} in ${some(moved.length, 'log')}\n\n${table(columns, rows)}${skippedJobsText(moved, dryRun)}${repeatedText(moved, { name, dryRun })}`;
   print({ json: { group: name, isDryRun: dryRun, logs: moved }, lines: moved, text });
+}
+
+function skippedJobsText(moved: readonly MovedCursor[], dryRun: boolean): string {
+  const total = moved.reduce((sum, { skipped = 0 }) => sum + skipped, 0);
+  return total === 0 ? '' : `\n${some(total, 'unprocessed job')} ${dryRun ? 'would' : 'will'} be skipped\n`;
 }
 
 function repeatedText(

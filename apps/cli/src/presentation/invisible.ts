@@ -1,3 +1,4 @@
+import { invisibleCharacters } from '@commitlog/runtime/internal';
 import { type Output, withText } from '../world.js';
 
 /*
@@ -6,17 +7,16 @@ import { type Output, withText } from '../world.js';
  * records are escaped here, and a command need not know which of its fields are safe.
  */
 
-const invisible = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
 const named: Readonly<Record<string, string>> = { '\t': '\\t', '\n': '\\n', '\r': '\\r' };
 
 /** Text on one line, such as a cell of a table. */
 export function visible(text: string): string {
-  return text.replaceAll(invisible, escaped);
+  return text.replaceAll(invisibleCharacters, escaped);
 }
 
 /** Text that keeps its tabs and line feeds. */
 export function visibleLines(text: string, escapeOf: (character: string) => string = escaped): string {
-  return text.replaceAll(invisible, (each) => (each === '\t' || each === '\n' ? each : escapeOf(each)));
+  return text.replaceAll(invisibleCharacters, (each) => (each === '\t' || each === '\n' ? each : escapeOf(each)));
 }
 
 /** One line of JSON, which parses to the same value. */

@@ -263,3 +263,21 @@ describe('explains each error in one line', () => {
     expect(err).toContain('127.0.0.1:1');
   });
 });
+
+describe('the filters of consume', () => {
+  it('count only matches towards the limit, and tell where to continue', async () => {
+    const from = await produced(['{"n":1}\n{"n":2,"drink":"Tea"}\n{"n":3}\n{"n":4,"drink":"tea"}\n']);
+    expect(await consumed(from, '--contains', 'TEA', '--fields', 'n > 2')).toBe('{"n":4,"drink":"tea"}\n');
+    expect(lastLine(await consumed(from, '--contains', 'tea', '--limit', '1', '--json'))).toMatchObject({
+      records: [{ offset: Number(from) + 1 }],
+      nextOffset: Number(from) + 2,
+    });
+  });
+
+  it.each([
+    [['--fields', 'n >'], '--fields: expected conditions'],
+    [['--contains', 'tea', '--group', 'billing'], '--contains and --group contradict'],
+  ])('refuse %j', async (flags, message) => {
+    expect(await run(['consume', ...flags])).toMatchObject({ status: 2, err: expect.stringContaining(message) });
+  });
+});

@@ -102,11 +102,12 @@ export class GroupsClient implements Groups {
     const { logs: moved } = await resetLogs(names).catch(async (refusal: unknown) =>
       resetLogs(await expandLetters(this.#scope, names, refusal)),
     );
-    return moved.map(({ log, oldCursor, newCursor, repeated }) => ({
+    return moved.map(({ log, oldCursor, newCursor, repeated, skipped }) => ({
       log,
       ...(oldCursor !== undefined && { oldCursor: Number(oldCursor) }),
       newCursor: Number(newCursor),
       ...(repeated !== undefined && { repeated: Number(repeated) }),
+      ...(skipped !== undefined && { skipped: Number(skipped) }),
     }));
   }
 

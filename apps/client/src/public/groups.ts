@@ -216,6 +216,8 @@ export interface MovedCursor {
    * finished. Absent if there are none.
    */
   readonly repeated?: number;
+  /** Number of unfinished records that the group no longer gets. Absent if there are none. */
+  readonly skipped?: number;
 }
 
 export interface PauseOptions {

@@ -3,12 +3,16 @@ import { commandLine } from './command.js';
 import { button, element, fill } from './dom.js';
 import type { Field } from './fields.js';
 import type { Server } from './server.js';
+import { pause } from './view.js';
 
 export interface ActionDialogComponents {
   readonly server: Server;
   /** Tells the visitor what was done, and goes to another address if there is one. */
   readonly onDone: (what: string, goTo: string | undefined) => void;
 }
+
+/** A warning cannot be confirmed sooner than this, so that a slow double-click does not do it. */
+const readingMs = 500;
 
 /**
  * Asks for the values of an action, shows the command that does the same, and does it. If something
@@ -20,7 +24,8 @@ class ActionDialog {
   readonly #dialog = element('dialog', { 'aria-labelledby': 'action-title', close: () => this.#closed() });
   readonly #command = element('div');
   readonly #message = element('p', { role: 'alert' });
-  readonly #submit = element('button', { type: 'submit' });
+  readonly #submit = element('button', { type: 'submit', click: ignoreRepeated });
+  readonly #fields: readonly Field[];
   readonly #cancel = button('Cancel', { press: () => this.#dialog.close() });
   readonly #stopped = new AbortController();
   /** Whether the visitor has read what will be lost. */
@@ -30,16 +35,16 @@ class ActionDialog {
     this.#action = action;
     this.#with = components;
     const { title, subject, fields = [] } = action;
-    const asked = typeof subject === 'string' ? fields : [subject, ...fields];
+    this.#fields = typeof subject === 'string' ? fields : [subject, ...fields];
     const submitted = (event: Event): void => {
       event.preventDefault();
-      void this.#run();
+      if (this.#isValid()) void this.#run();
     };
     const form = element(
       'form',
-      { submit: submitted, input: () => this.#changed() },
+      { novalidate: true, submit: submitted, input: () => this.#changed() },
       element('h2', { id: 'action-title' }, title),
-      ...asked.map(rowOf),
+      ...this.#fields.map(rowOf),
       this.#command,
       this.#message,
       element('div', { class: 'bar' }, this.#cancel, this.#submit),
@@ -55,13 +60,18 @@ class ActionDialog {
 
   #changed(): void {
     this.#isWarned = false;
-    for (const { controls, isHidden } of this.#action.fields ?? []) {
-      controls[0]!.closest('label')!.hidden = isHidden?.() ?? false;
-    }
+    for (const field of this.#fields) labelOf(field).hidden = field.isHidden?.() ?? false;
     const command = commandOf(this.#action);
     this.#command.replaceChildren(element('p', { class: 'hint' }, 'Equivalent command:'), commandLine(command));
     this.#command.hidden = command === '';
     this.#say('');
+  }
+
+  /** Makes the checks that need no request, and says what is wrong at the field. */
+  #isValid(): boolean {
+    const wrong = this.#dialog.querySelector<HTMLInputElement>('label:not([hidden]) :invalid');
+    if (wrong !== null) this.#sayAt(wrong, wrong.validationMessage);
+    return wrong === null;
   }
 
   async #run(): Promise<void> {
@@ -81,13 +91,13 @@ class ActionDialog {
         this.#say(lost, true);
         // A second press of the same key must not confirm what the visitor has not read.
         this.#cancel.focus();
-        return;
+        return await pause(readingMs, signal);
       }
       const done = await run(call);
       this.#dialog.close();
       onDone(done, goTo?.(parameters));
     } catch (error) {
-      if (!signal.aborted) this.#say(error instanceof Error ? error.message : String(error), true);
+      if (!signal.aborted) this.#refused(error instanceof Error ? error.message : String(error));
     } finally {
       this.#submit.disabled = false;
     }
@@ -99,8 +109,27 @@ class ActionDialog {
     return !this.#isWarned && needsWarning(parametersOf(this.#action)) ? warning : undefined;
   }
 
+  /** The node begins the message about a parameter with its name. */
+  #refused(message: string): void {
+    const [, name = '', reason = ''] = /^([\w-]+): (.*)/s.exec(message) ?? [];
+    const field = this.#fields.find(({ option, isHidden }) => option === name.replaceAll('_', '-') && !isHidden?.());
+    const control = field && [...labelOf(field).querySelectorAll<HTMLElement>(':enabled:not(option)')].at(-1);
+    if (control === undefined) this.#say(message, true);
+    else this.#sayAt(control, reason);
+  }
+
+  #sayAt(control: HTMLElement, problem: string): void {
+    this.#isWarned = false;
+    this.#say(problem, true);
+    control.closest('label')!.after(this.#message);
+    control.ariaInvalid = 'true';
+    control.focus();
+  }
+
   #say(text: string, isProblem = false): void {
     const { label } = this.#action;
+    this.#dialog.querySelector('[aria-invalid]')?.removeAttribute('aria-invalid');
+    if (this.#command.nextSibling !== this.#message) this.#command.after(this.#message);
     fill(this.#message, text);
     this.#message.classList.toggle('problem', isProblem);
     this.#submit.classList.toggle('danger', this.#isWarned);
@@ -112,6 +141,15 @@ class ActionDialog {
     this.#stopped.abort();
     this.#dialog.remove();
   }
+}
+
+/** The second click of a double-click may land on a button that was not there at the first. */
+function ignoreRepeated(event: Event): void {
+  if ((event as MouseEvent).detail > 1) event.preventDefault();
+}
+
+function labelOf({ controls }: Field): HTMLElement {
+  return controls[0]!.closest('label')!;
 }
 
 function rowOf({ label, controls }: Field): HTMLElement {

@@ -6,7 +6,7 @@ const everyMs = 10_000;
 
 /** Says on every page if the cluster has a problem, to visitors who may see the nodes. */
 export class ClusterState {
-  readonly root: HTMLElement = element('p', { role: 'alert', class: 'problem' });
+  readonly root: HTMLElement = element('p', { role: 'alert', class: 'problem cluster-state' });
   readonly #server: Server;
 
   constructor(server: Server) {
@@ -22,6 +22,7 @@ export class ClusterState {
       } catch (error) {
         if (error instanceof AccessError) return;
         // The view says that the server does not answer.
+        this.#show('');
       }
       await pause(everyMs, signal);
     }

@@ -65,24 +65,33 @@ export function choiceField(option: string, label: string, choices: Parameters, 
 const places = { start: 'Start of the log', end: 'End of the log', offset: 'Offset', time: `Time (${zoneName})` };
 
 /** A place in a log: an end, an offset or a time. */
-export function placeField(option: string, label: string, kinds: readonly (keyof typeof places)[]): Field {
-  const offset = element('input', { type: 'number', min: 0, 'aria-label': 'Offset', hidden: true });
-  const time = element('input', { type: 'datetime-local', step: 1, 'aria-label': 'Time', hidden: true });
-  const kind = element(
-    'select',
-    {
-      change: () => {
-        offset.hidden = kind.value !== 'offset';
-        time.hidden = kind.value !== 'time';
-      },
-    },
-    ...kinds.map((choice) => element('option', { value: choice }, places[choice])),
-  );
+export interface Place {
+  readonly kind: keyof typeof places;
+  /** An offset or a local time, as its input has it. Empty for an end. */
+  readonly value: string;
+}
+
+/** @param first the place that is chosen at first. Default: the first kind */
+export function placeField(option: string, label: string, kinds: readonly Place['kind'][], first?: Place): Field {
+  const inputs = {
+    offset: element('input', { type: 'number', min: 0, 'aria-label': 'Offset' }),
+    time: element('input', { type: 'datetime-local', step: 1, 'aria-label': 'Time' }),
+  };
+  const showInput = (): void => {
+    for (const [name, input] of Object.entries(inputs)) {
+      input.required = kind.value === name;
+      input.hidden = input.disabled = !input.required;
+    }
+  };
+  const options = kinds.map((each) => element('option', { value: each, selected: each === first?.kind }, places[each]));
+  const kind = element('select', { input: showInput }, ...options);
+  if (first?.kind === 'offset' || first?.kind === 'time') inputs[first.kind].value = first.value;
+  showInput();
   const value = (): string => {
-    if (kind.value === 'offset') return offset.value || '0';
+    if (kind.value === 'offset') return inputs.offset.value;
     // The command line may run in another time zone.
-    if (kind.value === 'time') return time.value === '' ? 'start' : new Date(time.value).toISOString();
+    if (kind.value === 'time') return inputs.time.value && new Date(inputs.time.value).toISOString();
     return kind.value;
   };
-  return { option, label, controls: [kind, offset, time], value };
+  return { option, label, controls: [kind, inputs.offset, inputs.time], value };
 }

@@ -65,7 +65,7 @@ export function resetGroup(group: string): Action {
         return `${name} ${from === undefined ? '' : `from ${countText(from)} `}to ${countText(to)}`;
       });
       const others = logs.length > namedMax ? `, and ${countText(logs.length - namedMax)} other logs` : '';
-      return `Cursors will be reset: ${moves.join(', ')}${others}.${repeatedText(logs)}`;
+      return `Cursors will be reset: ${moves.join(', ')}${others}.${skippedJobsText(logs)}${repeatedText(logs)}`;
     },
     run: async ({ parameters, server, signal }) => {
       const { logs } = await server.act('reset-group', parameters, signal);
@@ -130,6 +130,11 @@ export function replayGroup(group: string): Action {
       return `Replayed ${lettersText(replayed)}.${notes()}`;
     },
   };
+}
+
+function skippedJobsText(logs: readonly MovedCursor[]): string {
+  const count = logs.reduce((sum, { skipped = 0 }) => sum + skipped, 0);
+  return count === 0 ? '' : ` ${countText(count, 'unprocessed job')} will be skipped.`;
 }
 
 function repeatedText(logs: readonly MovedCursor[]): string {

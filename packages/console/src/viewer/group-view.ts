@@ -1,4 +1,4 @@
-import type { ShownCursor } from '../answers.js';
+import type { GroupAnswer, ShownCursor } from '../answers.js';
 import { type ActionDialogComponents, actionButton } from './action-dialog.js';
 import { type Address, addressOf } from './address.js';
 import { element } from './dom.js';
@@ -7,6 +7,7 @@ import { GroupJobs } from './group-jobs.js';
 import { GroupStatus } from './group-status.js';
 import { lettersLink, logLink } from './log-rows.js';
 import { Pages } from './pages.js';
+import { RequestError } from './server.js';
 import { countText } from './shown.js';
 import { type Row, Table } from './table.js';
 import { lagTrend } from './trends.js';
@@ -22,6 +23,7 @@ export class GroupView implements View {
   readonly #polling = new Polling(everyMs);
   readonly #pages: Pages;
   readonly #actions: HTMLElement;
+  readonly #content: HTMLElement;
   readonly #obstacles = element('div', {});
   readonly #logs = new Table(
     [
@@ -52,10 +54,9 @@ export class GroupView implements View {
       actionButton('Replay dead letters', () => replayGroup(name), components),
       actionButton('Delete group', () => deleteGroup(name), components),
     );
-    this.root = element(
-      'section',
+    this.#content = element(
+      'div',
       {},
-      element('div', { class: 'title' }, element('h1', {}, name), this.#actions),
       this.#obstacles,
       element('h2', {}, 'Logs'),
       this.#logs.root,
@@ -65,26 +66,35 @@ export class GroupView implements View {
       element('h2', {}, 'Workers'),
       this.#members.root,
     );
+    const title = element('div', { class: 'title' }, element('h1', {}, name), this.#actions);
+    this.root = element('section', {}, title, this.#content);
   }
 
-  run(signal: AbortSignal): Promise<void> {
-    return this.#polling.run(signal, async (current) => {
-      const wanted = { group: this.#name, after: this.#pages.wanted.after };
-      const answer = await this.#with.server.get('group', wanted, current);
-      const { logs, members, next, isAdmin, obstacles = [] } = answer;
-      this.#pages.show(next);
-      this.#actions.hidden = !isAdmin;
-      this.#obstacles.replaceChildren(...obstacles.map((text) => element('p', { class: 'problem' }, text)));
-      this.#logs.show(rowsOf(this.#name, logs));
-      this.#status.show(logs);
-      this.#jobs.show(answer);
-      this.#members.show(
-        members.map(({ host, subject, logs: count }, at) => ({
-          key: `${at}`,
-          cells: [host, subject, countText(count)],
-        })),
-      );
-    });
+  async run(signal: AbortSignal): Promise<void> {
+    try {
+      await this.#polling.run(signal, async (current) => {
+        const wanted = { group: this.#name, after: this.#pages.wanted.after };
+        this.#show(await this.#with.server.get('group', wanted, current));
+      });
+    } catch (error) {
+      // The group was deleted.
+      if (error instanceof RequestError) this.#actions.hidden = this.#content.hidden = true;
+      throw error;
+    }
+  }
+
+  #show(answer: GroupAnswer): void {
+    const { logs, members, next, isAdmin, obstacles = [] } = answer;
+    this.#pages.show(next);
+    this.#actions.hidden = !isAdmin;
+    this.#content.hidden = false;
+    this.#obstacles.replaceChildren(...obstacles.map((text) => element('p', { class: 'problem' }, text)));
+    this.#logs.show(rowsOf(this.#name, logs));
+    this.#status.show(logs);
+    this.#jobs.show(answer);
+    this.#members.show(
+      members.map(({ host, subject, logs: count }, at) => ({ key: `${at}`, cells: [host, subject, countText(count)] })),
+    );
   }
 }
 

@@ -1,14 +1,15 @@
+import { invisibleCharacters } from '@commitlog/runtime/internal';
+
 /*
  * Clients choose the text of records. A character such as U+202E reverses the text after it, and
  * others hide text or control a terminal. The console writes them as escapes.
  */
 
-const invisible = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
 const hex = (code: number, digits: number): string => code.toString(16).padStart(digits, '0');
 
 /** Text for the page, with the escapes of `consume --format line`. Tabs and line feeds stay. */
 export function visible(text: string): string {
-  return text.replaceAll(invisible, (character) => {
+  return text.replaceAll(invisibleCharacters, (character) => {
     if (character === '\t' || character === '\n') return character;
     if (character === '\r') return '\\r';
     const code = character.codePointAt(0)!;
@@ -19,5 +20,7 @@ export function visible(text: string): string {
 /** One line of JSON, which parses to the same value. */
 export function visibleJson(value: object): string {
   const escaped = (unit: string): string => `\\u${hex(unit.charCodeAt(0), 4)}`;
-  return JSON.stringify(value).replaceAll(invisible, (character) => character.split('').map(escaped).join(''));
+  return JSON.stringify(value).replaceAll(invisibleCharacters, (character) =>
+    character.split('').map(escaped).join(''),
+  );
 }

@@ -1,10 +1,11 @@
 import { sizeText } from '@commitlog/runtime/internal';
-import type { ShownSettings } from '../answers.js';
-import type { Action } from './action.js';
+import type { LogAnswer, Losses, ShownSettings } from '../answers.js';
+import type { Action, ActionCall } from './action.js';
 import { addressOf } from './address.js';
 import { commandText } from './command.js';
 import { element } from './dom.js';
 import { choiceField, type Field, flagField, limitField, requiredField, textField } from './fields.js';
+import { recordCountOf } from './log-rows.js';
 import { type Parameters, withLogId } from './server.js';
 import { countText, recordsText } from './shown.js';
 
@@ -46,8 +47,8 @@ export function createLog(prefix: string): Action {
     ],
     label: 'Create',
     run: async ({ parameters, server, signal }) => {
-      await server.act('create-log', parameters, signal);
-      return `Created the log ${parameters.log}.`;
+      const { existed } = await server.act('create-log', parameters, signal);
+      return existed ? `The log ${parameters.log} exists already.` : `Created the log ${parameters.log}.`;
     },
     goTo: ({ log = '' }) => addressOf(['log', log]),
   };
@@ -74,21 +75,49 @@ export function changeLog(log: string, settings: ShownSettings, isCompacted = fa
       ...(isCompacted ? [] : [archiveField(settings.archiveAfter)]),
     ],
     label: 'Save',
-    needsWarning: (parameters) => lossesOf(parameters).length > 0,
-    warning: async ({ parameters }) => lossesOf(parameters).join(' '),
+    needsWarning: (parameters) => limitTexts(parameters).length > 0,
+    warning: async ({ parameters, server, signal }) => {
+      const { losses } = await server.get('retention-losses', withLogId(parameters, settings.logId), signal);
+      return `${limitTexts(parameters).join(' ')}\n${lossText(losses)}`;
+    },
     run: async ({ parameters, server, signal }) => {
-      await server.act('change-log', withLogId(parameters, settings.logId), signal);
-      return `Saved the settings of ${log}.`;
+      const { isUnchanged } = await server.act('change-log', withLogId(parameters, settings.logId), signal);
+      return isUnchanged ? `Nothing was changed: ${log} has these settings already.` : `Saved the settings of ${log}.`;
     },
   };
 }
 
 /** Says what each new limit deletes. */
-function lossesOf({ retention = 'unlimited', 'max-bytes': maxBytes = 'unlimited' }: Parameters): string[] {
+function limitTexts({ retention = 'unlimited', 'max-bytes': maxBytes = 'unlimited' }: Parameters): string[] {
   const losses: string[] = [];
   if (retention !== 'unlimited') losses.push(`Records older than ${retention} will be permanently deleted.`);
   if (maxBytes !== 'unlimited') losses.push(`The oldest records beyond ${maxBytes} will be permanently deleted.`);
   return losses;
+}
+
+function lossText(losses: Losses | undefined): string {
+  if (losses === undefined) return 'The number of these records is unknown, because the log is not responding.';
+  const { records, isEstimate, groups, otherGroups, forks } = losses;
+  if (records === 0) return 'No record will be deleted now.';
+  const named = groups.map(({ name, records: count }) => `${name} (${countText(count)})`);
+  if (otherGroups > 0) named.push(`${countText(otherGroups, 'group')} that you may not see`);
+  const unprocessed = named.length === 0 ? '' : ` Not processed yet by: ${named.join(', ')}.`;
+  const shared = forks
+    ? ` Forks lose those that they share: ${forks.names.join(', ')}${forks.hasMore ? ' and more' : ''}.`
+    : '';
+  return `${isEstimate ? 'About ' : ''}${recordsText(records)} will be permanently deleted now.${unprocessed}${shared}`;
+}
+
+function readersText({ groups }: LogAnswer): string {
+  const named = groups.map(({ name, lag }) => (lag ? `${name} (${recordsText(lag)} behind)` : name));
+  return named.length === 0 ? '' : ` Groups that read it: ${named.join(', ')}.`;
+}
+
+/** The number of records that compaction may remove, and the groups that would miss them. */
+async function compactedText(log: string, { server, signal }: ActionCall): Promise<string> {
+  const answer = await server.get('log', { log }, signal);
+  const count = recordCountOf(answer);
+  return `${count === '' ? '' : ` Records in the log: ${count}.`}${readersText(answer)}`;
 }
 
 /** @param before the number of partitions that it has */
@@ -120,8 +149,9 @@ export function growLog(log: string, { logId }: ShownSettings, before: number): 
 }
 
 export function enableCompaction(log: string, { logId, retention, maxBytes }: ShownSettings): Action {
+  const removal =
+    'Compaction removes all but the newest record of each key, even if a group has not read them yet. It may start immediately and cannot be disabled. Existing records without a key are kept.';
   const warnings = [
-    'Compaction removes all but the newest record of each key, even if a group has not read them yet. It may start immediately and cannot be disabled. Existing records without a key are kept.',
     '',
     'A compacted log rejects:',
     '• reads and forks by the Durable Streams protocol (HTTP)',
@@ -143,7 +173,7 @@ export function enableCompaction(log: string, { logId, retention, maxBytes }: Sh
     subject: log,
     label: 'Enable',
     command: () => commandText('log', 'change', log, '--compact', ...flags),
-    warning: async () => warnings.join('\n'),
+    warning: async (call) => [removal + (await compactedText(log, call)), ...warnings].join('\n'),
     run: async ({ server, signal }) => {
       await server.act('change-log', withLogId({ log, compact: 'true', ...lifted }, logId), signal);
       return `Enabled compaction for the log ${log}.`;
@@ -157,8 +187,8 @@ export function compactLog(log: string, { logId }: ShownSettings): Action {
     title: `Compact ${log} now`,
     subject: log,
     label: 'Compact',
-    warning: async () =>
-      'Replaced and deleted values will be permanently removed, even if a group has not read them yet.',
+    warning: async (call) =>
+      `Replaced and deleted values will be permanently removed, even if a group has not read them yet.${await compactedText(log, call)}`,
     run: async ({ parameters, server, signal }) => {
       await server.act('compact-log', withLogId(parameters, logId), signal);
       return `Requested compaction of ${log}. The result will appear under "Last compaction".`;
@@ -166,7 +196,7 @@ export function compactLog(log: string, { logId }: ShownSettings): Action {
   };
 }
 
-export function trimLog(log: string, settings: ShownSettings): Action {
+export function trimLog({ name: log, isCompacted, hasGrown }: LogAnswer, settings: ShownSettings): Action {
   return {
     name: 'trim-log',
     title: `Delete the oldest records of ${log}`,
@@ -174,18 +204,16 @@ export function trimLog(log: string, settings: ShownSettings): Action {
     fields: [requiredField('before', 'First offset to keep', { inputmode: 'numeric', pattern: '[0-9]+' })],
     label: 'Delete',
     warning: async ({ parameters, server, signal }) => {
-      const { start = 0, end, isCompacted, hasGrown } = await server.get('log', { log }, signal);
+      const { losses } = await server.get('trim-losses', withLogId(parameters, settings.logId), signal);
+      if (losses?.records === 0) return lossText(losses);
       let keys = '';
       if (isCompacted)
         keys = ' That deletes each key whose newest record is among them. To keep all keys, use commitlog log compact.';
       if (hasGrown)
         keys =
           ' Partitions were added to this log, so older values of these keys may remain in other partitions. To list those partitions, use commitlog log trim --dry-run.';
-      if (end === undefined)
-        return `All records before offset ${parameters.before} will be permanently deleted.${keys}`;
-      const count = Math.max(Math.min(Number(parameters.before), end) - start, 0);
-      if (count === 0) return `The log starts at offset ${countText(start)}, so nothing will be deleted.`;
-      return `Up to ${recordsText(count)} will be permanently deleted.${keys}`;
+      const all = `All records before offset ${parameters.before} will be permanently deleted. `;
+      return `${losses === undefined ? all : ''}${lossText(losses)}${keys}`;
     },
     run: async ({ parameters, server, signal }) => {
       const { start } = await server.act('trim-log', withLogId(parameters, settings.logId), signal);
@@ -201,17 +229,9 @@ export function deleteLog(log: string, settings: ShownSettings): Action {
     subject: log,
     label: 'Delete',
     warning: async ({ server, signal }) => {
-      const {
-        start = 0,
-        end,
-        bytes = 0,
-        archive,
-        groups,
-        partitions,
-        forks,
-        isCompacted,
-      } = await server.get('log', { log }, signal);
-      const readers = groups.length === 0 ? '' : ` Groups that read it: ${groups.map(({ name }) => name).join(', ')}.`;
+      const answer = await server.get('log', { log }, signal);
+      const { start = 0, end, bytes = 0, archive, partitions, forks, isCompacted } = answer;
+      const readers = readersText(answer);
       const kept =
         forks === undefined
           ? ''

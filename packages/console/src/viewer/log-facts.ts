@@ -1,5 +1,5 @@
 import { sizeText } from '@commitlog/runtime/internal';
-import type { LogAnswer, ShownCompaction } from '../answers.js';
+import type { LogAnswer, ShownCompaction, ShownSettings, ShownStorage } from '../answers.js';
 import type { Action } from './action.js';
 import { type ActionDialogComponents, actionButton } from './action-dialog.js';
 import { addressOf } from './address.js';
@@ -7,7 +7,7 @@ import { element, fill } from './dom.js';
 import { changeLog, compactLog, deleteLog, enableCompaction, growLog, trimLog } from './log-actions.js';
 import { deadLettersOf, logColumns, logLink, logRow, recordCountOf } from './log-rows.js';
 import { appendRecord, downloadRecords } from './record-actions.js';
-import type { Filter } from './record-search.js';
+import type { Choice } from './record-form.js';
 import { RequestError } from './server.js';
 import { countText, recordsText, timeText } from './shown.js';
 import { type Cell, Table } from './table.js';
@@ -15,6 +15,8 @@ import { lagTrend, rateTrend } from './trends.js';
 import { Polling } from './view.js';
 
 const everyMs = 3000;
+/** Number of partitions whose own settings are shown. */
+const exceptionsMax = 10;
 
 const risks: Readonly<Record<NonNullable<LogAnswer['risk']>, string>> = {
   stopped:
@@ -24,8 +26,8 @@ const risks: Readonly<Record<NonNullable<LogAnswer['risk']>, string>> = {
 };
 
 interface LogFactsComponents extends ActionDialogComponents {
-  /** The search that a download begins with. */
-  readonly filter: () => Filter;
+  /** The records of the page, with which a download begins. */
+  readonly choice: () => Choice;
   readonly onAnswer: (log: LogAnswer) => void;
 }
 
@@ -95,7 +97,7 @@ export class LogFacts {
     const mayChange = isAdmin && !settings.isFixed;
     return [
       offer(mayAppend, 'Append', appendRecord),
-      offer(mayRead, 'Download', (log) => downloadRecords(log, this.#with.filter())),
+      offer(mayRead, 'Download', (log) => downloadRecords(log, this.#with.choice())),
       offer(mayChange, 'Edit settings', (log) => changeLog(name, log.settings!, log.isCompacted)),
       offer(mayChange && !isCompacted && partitions !== undefined, 'Add partitions', (log) =>
         growLog(name, log.settings!, log.partitions!.length),
@@ -106,7 +108,9 @@ export class LogFacts {
         'Enable compaction',
         (log) => enableCompaction(name, log.settings!),
       ),
-      offer(isAdmin && partitions === undefined, 'Delete old records', (log) => trimLog(name, log.settings!)),
+      offer(isAdmin && partitions === undefined, 'Delete old records', (log) =>
+        trimLog({ ...log, name }, log.settings!),
+      ),
       // Without one of its partitions, a log could not take some keys.
       offer(mayChange && partitionOf === undefined, 'Delete log', (log) => deleteLog(name, log.settings!)),
     ];
@@ -135,13 +139,11 @@ function factsOf(log: LogAnswer): Cell[] {
     fact('Forks', ...forkLinks, forks?.hasMore ? ' and more' : ''),
   ];
   if (settings === undefined) return relations;
-  const { retention, maxBytes, ttl = '', hash = '', nodes, contentType } = settings;
-  const limits = [compaction && 'the newest record of each key', retention, maxBytes && `up to ${maxBytes}`].filter(
-    Boolean,
-  );
+  const { ttl = '', hash = '', nodes, contentType } = settings;
   return [
     ...relations,
-    fact('Retention', limits.join(', ') || 'unlimited'),
+    fact('Retention', retentionText(settings, compaction !== undefined)),
+    fact('Except', ...exceptionsOf(settings, compaction !== undefined)),
     ...(compaction === undefined ? [] : compactionFactsOf(compaction)),
     fact('Archive after', settings.archiveAfter ?? ''),
     fact('Archive backlog', archive ? sizeText(archive.backlogBytes) : ''),
@@ -151,6 +153,21 @@ function factsOf(log: LogAnswer): Cell[] {
     fact('Content type', contentType),
     fact('Partition hash', hash),
   ];
+}
+
+function retentionText({ retention, maxBytes }: ShownStorage, isCompacted: boolean): string {
+  const limits = [isCompacted && 'the newest record of each key', retention, maxBytes && `up to ${maxBytes}`];
+  return limits.filter(Boolean).join(', ') || 'unlimited';
+}
+
+function exceptionsOf({ exceptions = [] }: ShownSettings, isCompacted: boolean): Cell[] {
+  const named = exceptions.slice(0, exceptionsMax).flatMap((each, at) => {
+    const archive = each.archiveAfter === undefined ? '' : `, archive after ${each.archiveAfter}`;
+    const settings = `: ${countText(each.replicas, 'replica')}, retention ${retentionText(each, isCompacted)}${archive}`;
+    return [at === 0 ? '' : '; ', logLink(each.log), settings];
+  });
+  const others = exceptions.length - exceptionsMax;
+  return [...named, others > 0 ? `; and ${countText(others)} more` : ''];
 }
 
 function compactionFactsOf({

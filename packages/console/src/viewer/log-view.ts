@@ -27,12 +27,12 @@ export class LogView implements View {
     const tabs = element('nav', { class: 'tabs', 'aria-label': 'Content of the log' });
     this.#facts = new LogFacts(name, {
       ...components,
-      filter: () => records?.filter ?? { text: '', fields: '' },
+      choice: () => records?.choice ?? { text: '', fields: '', from: undefined },
       onAnswer: (log) => {
-        const { partitions, isCompacted, canSchedule, lettersOf, hasReadOnlySettings, mayRead } = log;
+        const { isCompacted, canSchedule, lettersOf, hasReadOnlySettings, mayRead } = log;
         const isMonitor = hasReadOnlySettings === true && !mayRead;
         this.#list.root.hidden = lettersOf !== undefined || isMonitor;
-        records?.offerOffsets(partitions === undefined);
+        records?.adaptTo(log);
         schedule?.offerActions(log);
         const others = [
           ...(isCompacted || showsValues ? [tab('Current values', 'values', showsValues)] : []),

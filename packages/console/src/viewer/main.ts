@@ -5,6 +5,7 @@ import { GroupView } from './group-view.js';
 import { GroupsView } from './groups-view.js';
 import { LogView } from './log-view.js';
 import { LogsView } from './logs-view.js';
+import { NodeWatch } from './node-watch.js';
 import { NodesView } from './nodes-view.js';
 import { AccessError, Server } from './server.js';
 import { TransactionsView } from './transactions-view.js';
@@ -12,7 +13,12 @@ import { pause, type View } from './view.js';
 
 const retryMs = 3000;
 
-const server = new Server();
+const silence = element('p', { role: 'alert', class: 'problem' });
+const watch = new NodeWatch((isResponding) => {
+  fill(silence, isResponding ? '' : 'The node is not responding, so this page may be out of date.');
+  document.body.classList.toggle('is-silent', !isResponding);
+});
+const server = new Server(watch);
 const cluster = new ClusterState(server);
 const place = element('main');
 const problem = element('p', { role: 'alert', class: 'problem' });
@@ -64,7 +70,7 @@ document.body.append(
     ),
     button('Token', { name: 'Enter a token', press: () => askForToken() }),
   ),
-  element('div', { class: 'messages' }, cluster.root, problem, notice),
+  element('div', { class: 'messages' }, silence, cluster.root, problem, notice),
   access,
   place,
 );

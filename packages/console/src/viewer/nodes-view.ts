@@ -14,6 +14,7 @@ export class NodesView implements View {
   readonly root: HTMLElement;
   readonly #server: Server;
   readonly #polling = new Polling(everyMs);
+  readonly #content: HTMLElement;
   readonly #sentence = element('p', { role: 'status' });
   readonly #table = new Table(
     [
@@ -42,10 +43,9 @@ export class NodesView implements View {
   constructor(server: Server) {
     this.#server = server;
     this.#timeline.hidden = true;
-    this.root = element(
-      'section',
-      {},
-      element('h1', {}, 'Nodes'),
+    this.#content = element(
+      'div',
+      { hidden: true },
       this.#sentence,
       this.#table.root,
       element(
@@ -57,13 +57,20 @@ export class NodesView implements View {
       this.#throttled,
       element('p', {}, this.#timeline),
     );
+    this.root = element('section', { class: 'nodes' }, element('h1', {}, 'Nodes'), this.#content);
   }
 
-  run(signal: AbortSignal): Promise<void> {
-    return this.#polling.run(signal, async (current) => this.#show(await this.#server.get('nodes', {}, current)));
+  async run(signal: AbortSignal): Promise<void> {
+    try {
+      await this.#polling.run(signal, async (current) => this.#show(await this.#server.get('nodes', {}, current)));
+    } finally {
+      // Without answers, the page cannot say which nodes are up.
+      this.#content.hidden = true;
+    }
   }
 
   #show({ sentence, isWell, nodes, atRisk, throttled = [], timeline }: NodesAnswer): void {
+    this.#content.hidden = false;
     fill(this.#sentence, sentence);
     this.#sentence.classList.toggle('problem', !isWell);
     this.#table.show(nodes.map(rowOf));

@@ -1,16 +1,19 @@
-import type { ShownRecord } from '../answers.js';
-import { type Address, remember } from './address.js';
+import type { LogAnswer, ShownRecord } from '../answers.js';
+import type { Address } from './address.js';
 import { element, fill } from './dom.js';
+import type { Place } from './fields.js';
+import { type Choice, RecordForm } from './record-form.js';
+import { pageRecords, RecordReader } from './record-reader.js';
 import { recordRow, withHeadings } from './record-row.js';
-import { type Filter, RecordSearch } from './record-search.js';
-import { type Parameters, RequestError, type Server, withLogId } from './server.js';
-import { countText, recordsText, zoneName } from './shown.js';
+import { RecordSearch } from './record-search.js';
+import { type Parameters, RequestError, type Server } from './server.js';
+import { countText, recordsText } from './shown.js';
 import { aborted, pause } from './view.js';
 
-/** Number of records that are shown before the visitor asks for more. */
-const pageRecords = 100;
-/** Number of records on the page. Older ones are removed while it follows the log. */
+/** Number of records on the page. The first ones are removed when further ones follow. */
 const rowsMax = 1000;
+/** Maximum number of records in an answer. */
+const answerRecordsMax = 200;
 const everyMs = 1000;
 
 /** The records of a log: from a place on, live, or those that a search finds. */
@@ -18,30 +21,7 @@ export class RecordList {
   readonly root: HTMLElement;
   readonly #log: string;
   readonly #server: Server;
-  readonly #from = element(
-    'select',
-    { 'aria-label': 'From', change: () => this.#fromChanged() },
-    element('option', { value: '' }, 'Newest records'),
-    element('option', { value: 'start' }, 'Start of the log'),
-    element('option', { value: 'offset' }, 'Offset'),
-    element('option', { value: 'time' }, `Time (${zoneName})`),
-  );
-  readonly #offset = element('input', { type: 'number', min: 0, 'aria-label': 'Offset' });
-  readonly #time = element('input', { type: 'datetime-local', step: 1, 'aria-label': 'Time' });
-  readonly #filter = element('input', {
-    type: 'search',
-    placeholder: 'Key, value or header contains…',
-    'aria-label': 'Key, value or header contains',
-    'data-search': true,
-  });
-  readonly #fields = element('input', {
-    class: 'fields',
-    placeholder: 'JSON fields: status = paid and total > 100',
-    'aria-label': 'JSON fields',
-    autocapitalize: 'off',
-    spellcheck: 'false',
-  });
-  readonly #isLive = element('input', { type: 'checkbox' });
+  readonly #form: RecordForm;
   readonly #status = element('p', { role: 'status' });
   readonly #ranges = element('ul');
   readonly #details = element(
@@ -54,56 +34,41 @@ export class RecordList {
   readonly #more = element('button', { type: 'button', click: () => this.#readMore() });
   /** Aborted when the visitor wants other records, or more of them. */
   #restart = new AbortController();
-  /** Where to continue after an error. */
-  #next: Parameters | undefined;
-  #search: RecordSearch | undefined;
-  /** Whether all requested records are shown, apart from new matches of a live search. */
+  #source!: RecordReader | RecordSearch;
+  /** Whether the page that the visitor has asked for is shown. */
   #isComplete = false;
+  /** Whether new records belong on the page: it began at the end of the log, or has reached it. */
+  #isAtEnd = false;
+  #logId: string | undefined;
 
-  constructor(log: string, { parameters }: Address, server: Server) {
+  constructor(log: string, address: Address, server: Server) {
     this.#log = log;
     this.#server = server;
-    this.#from.value = parameters.get('from') ?? '';
-    this.#offset.value = parameters.get('offset') ?? '';
-    this.#time.value = parameters.get('time') ?? '';
-    this.#filter.value = parameters.get('filter') ?? '';
-    this.#fields.value = parameters.get('fields') ?? '';
-    this.#isLive.checked = parameters.get('live') !== 'no';
-    this.#fromChanged();
-    const read = (event: Event): void => {
-      event.preventDefault();
-      this.#remember();
-      this.reset();
-    };
+    this.#form = new RecordForm(address, { onChoice: () => this.reset(), onLive: () => this.#restart.abort() });
     this.reset();
-    this.root = element(
-      'div',
-      {},
-      element(
-        'form',
-        { class: 'bar', submit: read },
-        this.#from,
-        this.#offset,
-        this.#time,
-        this.#filter,
-        this.#fields,
-        element('label', { class: 'check' }, this.#isLive, 'Live'),
-        element('button', { type: 'submit' }, 'Read'),
-      ),
-      element('div', { class: 'bar' }, this.#status, this.#more),
-      this.#details,
-      withHeadings(this.#records),
-    );
+    const bar = element('div', { class: 'bar' }, this.#status, this.#more);
+    this.root = element('div', {}, this.#form.root, bar, this.#details, withHeadings(this.#records));
   }
 
-  /** The filter that the visitor has typed. */
-  get filter(): Filter {
-    return { text: this.#filter.value, fields: this.#fields.value.trim() };
+  get choice(): Choice {
+    return this.#form.choice;
   }
 
-  /** Partitions have no offsets in common. */
-  offerOffsets(isOffered: boolean): void {
-    this.#from.querySelector<HTMLOptionElement>('[value=offset]')!.disabled = !isOffered;
+  /** Removes the records that the log no longer has. */
+  adaptTo(log: LogAnswer): void {
+    this.#form.offerOffsets(log.partitions === undefined);
+    if ((this.#logId ?? log.logId) !== log.logId) this.reset();
+    this.#logId = log.logId;
+    const parts = (log.partitions ?? [log]).map(({ name, start = 0, sharesRecords }) => ({
+      name,
+      start: sharesRecords ? 0 : start,
+    }));
+    const starts = new Map(parts.map(({ name, start }) => [name, start]));
+    const gone = this.#rows.filter(({ dataset }) => Number(dataset.offset) < (starts.get(dataset.log!) ?? 0));
+    for (const row of gone) row.remove();
+    if (gone.length === 0) return;
+    if (this.#source instanceof RecordSearch) this.#source.trim([...starts.values()], gone.length);
+    this.#report();
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -111,8 +76,9 @@ export class RecordList {
       this.#restart = new AbortController();
       const either = AbortSignal.any([signal, this.#restart.signal]);
       try {
-        if (this.#search !== undefined) await this.#find(this.#search, either);
-        else if (!this.#isComplete) await this.#read(this.#next ?? this.#start(), either);
+        if (!this.#isComplete) await this.#readPage(either);
+        this.#report();
+        if (this.#form.isLive && this.#isAtEnd) await this.#follow(either);
         await aborted(either);
       } catch (error) {
         if (either.aborted) continue;
@@ -126,95 +92,103 @@ export class RecordList {
 
   /** Removes the records. Reading starts again at the place that the visitor has chosen. */
   reset(): void {
-    const { text, fields } = this.filter;
+    const { text, fields, from: place } = this.choice;
     const isSearch = text !== '' || fields !== '';
-    const from = this.#from.value === '' ? undefined : this.#start();
-    this.#search = isSearch ? new RecordSearch({ log: this.#log, text, fields }, from, this.#server) : undefined;
+    const from = place && parametersOf(place);
+    this.#source = isSearch
+      ? new RecordSearch({ log: this.#log, text, fields }, from, this.#server)
+      : new RecordReader(this.#log, from, this.#server);
     this.#more.textContent = isSearch ? 'Continue search' : 'Load more';
     this.#details.hidden = true;
-    this.#next = undefined;
-    this.#isComplete = false;
     this.#records.replaceChildren();
     this.#status.textContent = '';
-    this.#more.hidden = true;
-    this.#restart.abort();
+    this.#readMore();
   }
 
   #readMore(): void {
     this.#isComplete = false;
+    this.#more.hidden = true;
     this.#restart.abort();
   }
 
-  /** Lets the server search within its budget. A live search then looks at new records. */
-  async #find(search: RecordSearch, signal: AbortSignal): Promise<void> {
-    const report = (): void => {
-      const isCut = this.#records.childElementCount === rowsMax;
-      fill(this.#status, search.summary, isCut ? ` The page shows at most ${recordsText(rowsMax)}.` : '');
-      fill(this.#ranges, ...search.details.map((text) => element('li', {}, text)));
-      this.#details.hidden = search.details.length === 0;
-      this.#more.hidden = !search.hasMore;
-    };
-    if (!this.#isComplete) {
-      this.#more.hidden = true;
+  async #readPage(signal: AbortSignal): Promise<void> {
+    const source = this.#source;
+    const scrolls = this.choice.from === undefined;
+    if (source instanceof RecordSearch) {
       fill(this.#status, 'Searching…');
-      const found = await search.more(signal);
-      if (search.isBackward && this.#records.hasChildNodes()) this.#showOlder(found);
-      else this.#show(found);
-      this.#isComplete = true;
+      const found = await source.more(signal);
+      if (source.isBackward && this.#records.hasChildNodes()) this.#showOlder(found);
+      else this.#show(found, scrolls);
+    } else {
+      let shown = 0;
+      do {
+        const { records } = await source.next(signal);
+        this.#show(records, scrolls);
+        shown += records.length;
+      } while (source.hasMore && shown < pageRecords);
     }
-    report();
-    if (!search.isBackward && search.hasMore) return;
-    while (this.#isLive.checked) {
-      await pause(pauseMs(search.details.length), signal);
-      this.#show(await search.newer(signal));
-      report();
+    this.#isComplete = true;
+    this.#isAtEnd = this.choice.from === undefined || !source.hasMore;
+  }
+
+  /** Shows new records until the signal is aborted. */
+  async #follow(signal: AbortSignal): Promise<void> {
+    const source = this.#source;
+    for (let mayPause = false; ; mayPause = source instanceof RecordSearch || source.isNearEnd) {
+      // A page that follows a log causes at most 100 reads per second.
+      if (mayPause) await pause(everyMs * Math.max(1, source.partitions / 100), signal);
+      signal.throwIfAborted();
+      if (this.#wouldLosePlace) {
+        this.#more.hidden = false;
+        await pause(everyMs, signal);
+        continue;
+      }
+      const { records, skipped } =
+        source instanceof RecordSearch
+          ? { records: await source.newer(signal), skipped: 0 }
+          : await source.next(signal, true);
+      this.#show(records, this.#isWatchingEnd, skipped);
+      this.#report();
     }
   }
 
-  /** Shows records from a place on: a page of them, or all that follow. */
-  async #read(from: Parameters, signal: AbortSignal): Promise<void> {
-    const isLive = this.#isLive.checked;
-    const isNewest = this.#from.value === '';
-    this.#more.hidden = true;
-    let place = from;
-    /** Offset of the first record that was not shown. */
-    let missing: number | undefined;
-    /** End of the requested last records. In a compacted log, they span any number of offsets. */
-    let lastEnd: number | undefined;
-    for (let shown = 0; ;) {
-      const answer = await this.#server.get('records', { log: this.#log, ...place }, signal);
-      const { records, next, end, logId, offsets, lineage } = answer;
-      const skipped = missing === undefined ? 0 : next - records.length - missing;
-      if (skipped > 0) this.#records.append(gapOf(skipped));
-      this.#show(records);
-      shown += records.length;
-      if (place.last !== undefined) lastEnd = end;
-      // A busy log has more new records than a person can read, so only some of them are shown.
-      const isBehind = isLive && isNewest && end - Math.max(next, lastEnd ?? 0) > rowsMax;
-      missing = isBehind ? next : undefined;
-      const reached = { offset: String(offsets ?? next), ...(lineage && { lineage }) };
-      place = withLogId({ ...reached, ...(isBehind && { last: String(pageRecords) }) }, logId);
-      this.#next = place;
-      const extent = offsets ? ` from ${countText(offsets.length, 'partition')}` : `; end offset ${countText(end)}`;
-      fill(this.#status, `${recordsText(this.#records.childElementCount)}${extent}`);
-      const isAtEnd = next >= end;
-      // A busy log is never read to its very end.
-      const isNearEnd = isAtEnd || (isNewest && end - next < pageRecords);
-      if (isLive && (isNearEnd || isBehind)) await pause(pauseMs(offsets?.length), signal);
-      signal.throwIfAborted();
-      if (isLive || (!isAtEnd && shown < pageRecords)) continue;
-      this.#more.hidden = isAtEnd;
-      this.#isComplete = true;
+  /** From a chosen place, the list moves only after the visitor has scrolled to its end. */
+  get #isWatchingEnd(): boolean {
+    const { scrollTop, clientHeight, scrollHeight } = this.#records;
+    return scrollTop + clientHeight >= scrollHeight - 10 && (this.choice.from === undefined || scrollTop > 0);
+  }
+
+  /** Whether further records could push those at the chosen place off the page. */
+  get #wouldLosePlace(): boolean {
+    const isFull = this.#records.childElementCount + answerRecordsMax > rowsMax;
+    return isFull && this.choice.from !== undefined && !this.#isWatchingEnd;
+  }
+
+  get #rows(): HTMLElement[] {
+    return [...this.#records.querySelectorAll<HTMLElement>(':scope > [data-offset]')];
+  }
+
+  #report(): void {
+    const source = this.#source;
+    const count = this.#rows.length;
+    const isFollowing = this.#form.isLive && this.#isAtEnd;
+    if (source instanceof RecordReader) {
+      fill(this.#status, source.summary(count));
+      this.#more.hidden = !source.hasMore || isFollowing;
       return;
     }
+    fill(this.#status, source.summary, count === rowsMax ? ` The page shows at most ${recordsText(rowsMax)}.` : '');
+    fill(this.#ranges, ...source.details.map((text) => element('li', {}, text)));
+    this.#details.hidden = source.details.length === 0;
+    this.#more.hidden = !source.hasMore;
   }
 
-  #show(records: readonly ShownRecord[]): void {
+  #show(records: readonly ShownRecord[], scrolls: boolean, skipped = 0): void {
     const list = this.#records;
-    const isAtBottom = list.scrollTop + list.clientHeight >= list.scrollHeight - 10;
+    if (skipped > 0) list.append(element('li', { class: 'gap' }, `${countText(skipped)} records are not shown`));
     list.append(...records.map((record) => recordRow(record, this.#log)));
     while (list.childElementCount > rowsMax) list.firstElementChild!.remove();
-    if (records.length > 0 && isAtBottom) list.scrollTo(0, list.scrollHeight);
+    if (records.length > 0 && scrolls) list.scrollTo(0, list.scrollHeight);
   }
 
   #showOlder(records: readonly ShownRecord[]): void {
@@ -223,44 +197,9 @@ export class RecordList {
     while (list.childElementCount > rowsMax) list.lastElementChild!.remove();
     list.scrollTo(0, 0);
   }
-
-  /** The place that the visitor has chosen. */
-  #start(): Parameters {
-    switch (this.#from.value) {
-      case 'start':
-        return { offset: 'start' };
-      case 'offset':
-        return { offset: this.#offset.value || 'start' };
-      case 'time':
-        return this.#time.value === '' ? { offset: 'start' } : { timeMs: String(new Date(this.#time.value).getTime()) };
-      default:
-        return { last: String(pageRecords) };
-    }
-  }
-
-  #fromChanged(): void {
-    this.#offset.hidden = this.#from.value !== 'offset';
-    this.#time.hidden = this.#from.value !== 'time';
-  }
-
-  #remember(): void {
-    const from = this.#from.value;
-    remember({
-      from,
-      offset: from === 'offset' ? this.#offset.value : '',
-      time: from === 'time' ? this.#time.value : '',
-      filter: this.#filter.value,
-      fields: this.#fields.value,
-      live: this.#isLive.checked ? '' : 'no',
-    });
-  }
 }
 
-/** A page that follows a log causes at most 100 reads per second. */
-function pauseMs(partitions = 1): number {
-  return everyMs * Math.max(1, partitions / 100);
-}
-
-function gapOf(count: number): HTMLElement {
-  return element('li', { class: 'gap' }, `${countText(count)} records are not shown`);
+function parametersOf({ kind, value }: Place): Parameters {
+  if (kind === 'time') return { timeMs: String(new Date(value).getTime()) };
+  return { offset: kind === 'offset' ? value : 'start' };
 }

@@ -25,14 +25,14 @@ export function recordRow(record: ShownRecord, name: string): HTMLElement {
       ...(partition === undefined ? [] : [element('span', { class: 'part', title: 'Partition' }, `${partition}`)]),
       element('span', { class: 'offset', title: 'Offset' }, String(offset)),
       element('time', { class: 'time' }, timeText(timeMs)),
-      element('b', { class: 'key' }, key === undefined ? '' : bytesText(key).slice(0, 100)),
+      element('b', { class: 'key', dir: 'auto' }, key === undefined ? '' : bytesText(key).slice(0, 100)),
       isTombstone
         ? element('span', { class: 'badge', title: 'This record deletes its key' }, 'tombstone')
-        : element('span', { class: 'value' }, bytesText(value).slice(0, 500)),
+        : element('span', { class: 'value', dir: 'auto' }, bytesText(value).slice(0, 500)),
     ),
   );
   details.addEventListener('toggle', () => details.append(contentOf(record, log)), { once: true });
-  return element('li', {}, details);
+  return element('li', { 'data-log': log, 'data-offset': offset }, details);
 }
 
 /** The whole record. It is made when the visitor opens it. */
@@ -53,8 +53,12 @@ function contentOf({ offset, timeMs, key, value, headers, partition }: ShownReco
   return element(
     'div',
     { class: 'record' },
-    element('dl', {}, ...fields.flatMap(([name, text]) => [element('dt', {}, name), element('dd', {}, text)])),
-    element('pre', { tabindex: 0 }, foldedOut(value)),
+    element(
+      'dl',
+      {},
+      ...fields.flatMap(([name, text]) => [element('dt', {}, name), element('dd', {}, element('bdi', {}, text))]),
+    ),
+    element('pre', { tabindex: 0, dir: 'auto' }, foldedOut(value)),
     ...(value.isCut ? [element('p', {}, 'Only the beginning of this value is shown.')] : []),
     commandLine(commandText('consume', '--log', log, '--from', `${offset}`, '--limit', '1')),
   );

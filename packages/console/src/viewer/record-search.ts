@@ -1,6 +1,6 @@
 import type { SearchedRange, ShownRecord } from '../answers.js';
 import { type Parameters, type Server, withLogId } from './server.js';
-import { countText, recordsText } from './shown.js';
+import { countText, heldBackText, recordsText } from './shown.js';
 
 /** A text that a record contains, and conditions on its JSON fields. Each may be empty. */
 export type Filter = Readonly<Record<'text' | 'fields', string>>;
@@ -33,6 +33,10 @@ export class RecordSearch {
     return this.#ranges.some(({ start, from, to, end }) => (this.isBackward ? from > start : to < end));
   }
 
+  get partitions(): number {
+    return this.#ranges.length;
+  }
+
   /** What was found, and which records were searched. */
   get summary(): string {
     const sum = (of: (range: SearchedRange) => number): number => this.#ranges.reduce((all, each) => all + of(each), 0);
@@ -43,9 +47,11 @@ export class RecordSearch {
         ? `${recordsText(searched)} in ${countText(this.#ranges.length, 'partition')}`
         : rangeText(this.#ranges[0]!);
     const left = [older > 0 && countText(older, 'older record'), newer > 0 && countText(newer, 'newer record')];
-    const rest = older + newer === 0 ? ', up to the end' : `. Not searched: ${left.filter(Boolean).join(', ')}`;
-    const isWhole = older + newer === 0 && (this.isBackward || this.#from?.offset === 'start');
-    return `Found ${recordsText(this.#found)}. Searched ${where}${isWhole ? ': the whole log' : rest}.`;
+    const heldBack = heldBackText(this.#ranges.flatMap(({ blockedBy }) => blockedBy ?? []));
+    const isWhole = this.isBackward || this.#from?.offset === 'start';
+    const all = heldBack !== '' ? '' : isWhole ? ': the whole log' : ', up to the end';
+    const rest = older + newer === 0 ? all : `. Not searched: ${left.filter(Boolean).join(', ')}`;
+    return `Found ${recordsText(this.#found)}. Searched ${where}${rest}.${heldBack}`;
   }
 
   /** The range of each partition. Empty for a single log. */
@@ -65,7 +71,16 @@ export class RecordSearch {
   /** Searches the records after the range. */
   newer(signal: AbortSignal): Promise<readonly ShownRecord[]> {
     const offset = this.#ranges.map(({ to }) => to).join();
-    return this.#ask({ offset, lineage: this.#lineage }, signal, ({ to, end }) => ({ to, end }));
+    return this.#ask({ offset, lineage: this.#lineage }, signal, ({ to, end, blockedBy }) => ({ to, end, blockedBy }));
+  }
+
+  /** Notes the offset at which each partition starts now, and how many matches were before it. */
+  trim(starts: readonly number[], matches: number): void {
+    this.#found -= matches;
+    this.#ranges = this.#ranges.map((range, at) => {
+      const left = (offset: number): number => Math.max(offset, starts[at] ?? 0);
+      return { ...range, start: left(range.start), from: left(range.from), to: left(range.to), end: left(range.end) };
+    });
   }
 
   async #ask(

@@ -2,7 +2,7 @@ import type { LogAnswer, ShownEntry } from '../answers.js';
 import type { Action, ActionCall } from './action.js';
 import { commandAbout } from './command.js';
 import { element } from './dom.js';
-import { type Field, textField } from './fields.js';
+import { type Field, requiredField, textField } from './fields.js';
 import { AccessError, inDoubt, withLogId } from './server.js';
 import { bytesText, timeText, zoneName } from './shown.js';
 
@@ -12,7 +12,7 @@ const flags = ['id', 'after', 'at', 'cron', 'time-zone', 'key'];
 /** @param isAdmin whether the visitor may set crons */
 export function setEntry({ name: log, logId, partitions }: LogAnswer, isAdmin: boolean): Action {
   const text = element('textarea', { rows: 5, required: true, spellcheck: 'false' });
-  const time = element('input', { type: 'datetime-local', step: 1 });
+  const time = element('input', { type: 'datetime-local', step: 1, required: true });
   const offered = Object.entries(kinds).filter(([value]) => isAdmin || value !== 'cron');
   const kind = element('select', {}, ...offered.map(([value, label]) => element('option', { value }, label)));
   const only = (wanted: keyof typeof kinds, field: Field): Field => ({
@@ -28,9 +28,9 @@ export function setEntry({ name: log, logId, partitions }: LogAnswer, isAdmin: b
     fields: [
       textField('id', 'Id', { placeholder: 'a random one; a cron needs its own' }),
       { option: 'kind', label: 'Deliver', controls: [kind], value: () => '' },
-      only('after', textField('after', 'Wait', { placeholder: 'such as 30min or 24h' })),
+      only('after', requiredField('after', 'Wait', { placeholder: 'such as 30min or 24h' })),
       only('at', { option: 'at', label: `Time (${zoneName})`, controls: [time], value: at }),
-      only('cron', textField('cron', 'Expression', { placeholder: 'such as 0 3 * * *' })),
+      only('cron', requiredField('cron', 'Expression', { placeholder: 'such as 0 3 * * *' })),
       only('cron', textField('time-zone', 'Time zone', { value: zoneName, placeholder: 'UTC' })),
       textField('key', 'Key', { placeholder: partitions === undefined ? 'the id' : 'the id; chooses the partition' }),
       { option: 'value', label: 'Value', controls: [text], value: () => text.value },

@@ -96,10 +96,10 @@ export class ScheduleList {
 /** The tooltip has the rest of a long text. */
 function cellOf(bytes: ShownBytes): Cell {
   const text = bytesText(bytes);
-  if (text.length <= cellCharactersMax) return text;
+  if (text.length <= cellCharactersMax) return element('span', { dir: 'auto' }, text);
   return element(
     'span',
-    { title: `${foldedOut(bytes)}${bytes.isCut ? '…' : ''}` },
+    { dir: 'auto', title: `${foldedOut(bytes)}${bytes.isCut ? '…' : ''}` },
     `${text.slice(0, cellCharactersMax)}…`,
   );
 }

@@ -4,6 +4,7 @@ import type {
   GroupsAnswer,
   LogAnswer,
   LogsAnswer,
+  LossesAnswer,
   NodesAnswer,
   RecordsAnswer,
   ScheduleAnswer,
@@ -11,6 +12,7 @@ import type {
   TransactionsAnswer,
   ValuesAnswer,
 } from '../answers.js';
+import type { NodeWatch } from './node-watch.js';
 
 interface Answers {
   readonly logs: LogsAnswer;
@@ -20,6 +22,8 @@ interface Answers {
   readonly download: SearchAnswer<object>;
   readonly values: ValuesAnswer;
   readonly schedule: ScheduleAnswer;
+  readonly 'trim-losses': LossesAnswer;
+  readonly 'retention-losses': LossesAnswer;
   readonly groups: GroupsAnswer;
   readonly group: GroupAnswer;
   readonly transactions: TransactionsAnswer;
@@ -51,7 +55,12 @@ export function withLogId(parameters: Parameters, logId: string | undefined): Pa
 
 /** Sends requests to the server that has served the page. */
 export class Server {
+  readonly #watch: NodeWatch;
   #token: string | null = sessionStorage.getItem(storedAs);
+
+  constructor(watch: NodeWatch) {
+    this.#watch = watch;
+  }
 
   get hasToken(): boolean {
     return this.#token !== null;
@@ -93,11 +102,17 @@ export class Server {
     const hasBody = query.length > queryLengthMax || what === 'append-log' || what === 'schedule-log';
     if (hasBody) headers['content-type'] = 'application/json';
     const sent = hasBody ? { method: 'POST', body: JSON.stringify(parameters) } : { method };
-    const response = await fetch(`console/${what}?${hasBody ? '' : query}`, { ...sent, headers, signal }).catch(() => {
+    const request = fetch(`console/${what}?${hasBody ? '' : query}`, { ...sent, headers, signal });
+    const response = await this.#watch.during(request, signal).catch(() => {
       signal.throwIfAborted();
       throw new Error('The node is not responding.');
     });
-    if (response.ok) return await response.json();
+    if (response.ok) {
+      const answer: unknown = await response.json();
+      // The visitor may have chosen something else meanwhile.
+      signal.throwIfAborted();
+      return answer;
+    }
     // Nodes send their errors as plain text.
     const isFromProxy = response.headers.get('content-type')?.startsWith('text/html');
     const reason = isFromProxy

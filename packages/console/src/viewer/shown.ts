@@ -16,6 +16,14 @@ export function recordsText(count: number): string {
   return countText(count, 'record');
 }
 
+/** A sentence after a space. Empty without transactions. */
+export function heldBackText(transactions: readonly string[]): string {
+  const [first, ...others] = new Set(transactions);
+  if (first === undefined) return '';
+  const more = others.length === 0 ? 'holds' : `and ${countText(others.length, 'other')} hold`;
+  return ` The open transaction "${first}" ${more} back the newer records.`;
+}
+
 /** Local time with its zone, as in `2026-01-31 12:00:05 +01:00`. */
 export function timeText(ms: number): string {
   const at = new Date(ms);

@@ -39,21 +39,22 @@ export class TransactionsView implements View {
   #rowOf({ id, subject, state, ageMs, deadlineMs, logs, logCount, isAdmin }: ShownTransaction): Row {
     const links = logs.flatMap((log, at) => [at === 0 ? '' : ', ', logLink(log)]);
     const others = logCount > logs.length ? ` and ${countText(logCount - logs.length)} more` : '';
-    const abort = isAdmin && state === 'open' ? actionButton('Abort', () => abortTransaction(id), this.#with) : '';
+    const abort =
+      isAdmin && state === 'open' ? actionButton('Abort', () => abortTransaction(id, logCount), this.#with) : '';
     const age = `${countText(Math.floor(ageMs / 1000))} s`;
     const cells = [id, subject, state, age, timeText(deadlineMs), element('span', {}, ...links, others), abort];
     return { key: id, cells };
   }
 }
 
-function abortTransaction(id: string): Action {
+function abortTransaction(id: string, logCount: number): Action {
   return {
     name: 'abort-transaction',
     title: `Abort the transaction of ${id}`,
     subject: id,
     label: 'Abort',
     warning: async () =>
-      'The transaction that this id has open now will be aborted. Its records stay hidden, and its producer gets an error.',
+      `The transaction that this id has open now will be aborted. Its records stay hidden in ${countText(logCount, 'log')}, and its producer gets an error.`,
     run: async ({ parameters, server, signal }) => {
       const { isPending } = await server.act('abort-transaction', parameters, signal);
       return `Aborted the transaction of ${id}.${isPending ? ' A log has not stored that yet.' : ''}`;

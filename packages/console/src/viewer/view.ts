@@ -11,7 +11,7 @@ export class Polling {
   readonly #pauseFactor: number;
   #wake = new AbortController();
 
-  /** @param pauseFactor a pause is at least this many times as long as the request before it */
+  /** @param pauseFactor a pause is at least this many times as long as requests take */
   constructor(everyMs: number, pauseFactor = 2) {
     this.#pauseFactor = pauseFactor;
     this.#everyMs = everyMs;
@@ -24,7 +24,7 @@ export class Polling {
 
   /** @throws errors of `request`, unless it was aborted */
   async run(signal: AbortSignal, request: (signal: AbortSignal) => Promise<void>): Promise<void> {
-    while (!signal.aborted) {
+    for (let previousMs = 0; !signal.aborted;) {
       this.#wake = new AbortController();
       const either = AbortSignal.any([signal, this.#wake.signal]);
       const beganMs = performance.now();
@@ -33,8 +33,10 @@ export class Polling {
       } catch (error) {
         if (!either.aborted) throw error;
       }
-      // A node that takes long, as for many partitions, is asked less often.
-      await pause(Math.max(this.#everyMs, this.#pauseFactor * (performance.now() - beganMs)), either);
+      const tookMs = performance.now() - beganMs;
+      // A node that takes long, as for many partitions, is asked less often, unless it hung once.
+      await pause(Math.max(this.#everyMs, this.#pauseFactor * Math.min(tookMs, previousMs)), either);
+      previousMs = tookMs;
     }
   }
 }

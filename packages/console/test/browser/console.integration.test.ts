@@ -287,14 +287,14 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.getByRole('button', { name: 'Delete log' }).press('Enter');
     await page.getByText('commitlog log delete chat/44').waitFor();
     await page.getByRole('button', { name: 'Delete…', exact: true }).press('Enter');
-    await page.getByText('will be deleted. Groups that read it: mailer.').waitFor();
+    await page.getByText('will be deleted. Groups that read it: mailer (7 records behind).').waitFor();
     // The visitor has to choose the button again.
     await page.keyboard.press('Enter');
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     expect(log.actions.splice(0)).toEqual(['create-log?log=chat/44&retention=30d']);
     await page.getByRole('button', { name: 'Delete log' }).press('Enter');
     await page.getByRole('button', { name: 'Delete…', exact: true }).press('Enter');
-    await page.getByRole('button', { name: 'Delete', exact: true }).press('Enter');
+    await page.getByRole('button', { name: 'Delete', exact: true }).click();
     await page.getByText('commitlog log undelete chat/44').waitFor();
     await page.getByRole('heading', { name: 'Logs' }).waitFor();
     expect(log.actions.splice(0)).toEqual(['delete-log?log=chat/44&log-id=a1']);
@@ -704,7 +704,9 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.keyboard.press('Escape');
     await page.getByRole('button', { name: 'Delete old records' }).click();
     await page.keyboard.type('5\n');
-    expect(await warning.textContent()).toBe('All records before offset 5 will be permanently deleted.');
+    expect(await warning.textContent()).toMatch(
+      /^All records before offset 5 will be.*number of these records is unknown/,
+    );
     await page.getByRole('button', { name: 'Delete', exact: true }).click();
     await page.getByText('now starts at offset 1.').waitFor();
     expect(log.actions.splice(0)).toEqual(['trim-log?log=chat/42&before=5&log-id=a1']);

@@ -66,10 +66,11 @@ type RosterSummary = Pick<Roster, 'phase' | 'protocolType' | 'assignor'>;
 
 type Lag = Pick<groupsV1.GroupLog, 'endOffset' | 'lag' | 'unfinished' | 'lagMs'>;
 
-/** Where a reset puts a cursor, and how many finished records follow there. */
+/** Where a reset puts a cursor, how many finished records follow, and how many others it skips. */
 interface Move extends CursorOf {
   readonly offset: number;
   readonly repeated: number;
+  readonly skipped: number;
 }
 
 /** What administrators do with consumer groups. Errors are those of the service `log.v1.Groups`. */
@@ -229,10 +230,11 @@ export class GroupAdministration {
       await this.#reviveLetters(name, back);
     }
     return {
-      logs: moves.map(({ log, stored, offset, repeated }) => ({
+      logs: moves.map(({ log, stored, offset, repeated, skipped }) => ({
         ...{ log: log.name, logId: log.id, newCursor: BigInt(offset) },
         ...(stored !== undefined && { oldCursor: BigInt(stored.cursor) }),
         ...(repeated > 0 && { repeated: BigInt(repeated) }),
+        ...(skipped > 0 && { skipped: BigInt(skipped) }),
       })),
     };
   }
@@ -270,9 +272,13 @@ export class GroupAdministration {
     const turns = typeof to === 'object' && 'time' in to ? this.#searching : this.#asking;
     const ended = new AbortController();
     const moves = cursors.map(async ({ log, stored }) => {
-      const found = await inTurn(turns, ended.signal, () => this.#with.positions.find(log.name, to, log.id));
+      const find = (from: From) => inTurn(turns, ended.signal, () => this.#with.positions.find(log.name, from, log.id));
+      const found = await find(to);
       const { offset, endOffset } = found;
-      return { log, stored, offset, repeated: endOffset - offset - unfinishedFrom(found, stored) };
+      // A trim may have removed the records after the cursor.
+      const first = to !== 'start' && offset > (stored?.cursor ?? 0) ? (await find('start')).offset : offset;
+      const skipped = unfinishedFrom({ offset: first, endOffset: offset }, stored);
+      return { log, stored, offset, skipped, repeated: endOffset - offset - unfinishedFrom(found, stored) };
     });
     return Promise.all(moves).finally(() => ended.abort());
   }
@@ -337,12 +343,13 @@ export class GroupAdministration {
     let [logs, failing] = [0, 0];
     const range = { prefix: groupKeys.cursors(group), ...ownCopy };
     for await (const { entries } of pagesOf(range, { store, clock })) {
-      logs += entries.length;
+      await index.loaded();
+      // The cursor in a deleted log stays, in case the log is undeleted.
+      const cursors = entries.filter(({ key }) => index.get(key.slice(range.prefix.length)) !== undefined);
+      logs += cursors.length;
       // Few cursors have progress, and decoding the others would be slow.
-      for (const entry of entries.filter(({ value }) => bufferOf(value).includes('"progress"'))) {
-        await index.loaded();
-        if (index.get(entry.key.slice(range.prefix.length))) failing += failingIn(decodeCursor(entry));
-      }
+      for (const entry of cursors.filter(({ value }) => bufferOf(value).includes('"progress"')))
+        failing += failingIn(decodeCursor(entry));
     }
     const members = this.#nativeCountOf(group) + (await this.#rosterOf(group)).members.length;
     return {

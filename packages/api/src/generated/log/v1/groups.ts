@@ -990,7 +990,14 @@ export interface ResetCursor {
    * Number of finished records that the group gets again. All records before `old_cursor` count as
    * finished. Absent if there are none.
    */
-  repeated?: bigint | undefined;
+  repeated?:
+    | bigint
+    | undefined;
+  /**
+   * Number of unfinished records before `new_cursor`, which the group no longer gets. Absent if
+   * there are none.
+   */
+  skipped?: bigint | undefined;
 }
 
 export interface PauseGroupRequest {
@@ -7889,7 +7896,7 @@ export const ResetGroupResponse: MessageFns<ResetGroupResponse> = {
 };
 
 function createBaseResetCursor(): ResetCursor {
-  return { log: "", logId: "", oldCursor: undefined, newCursor: 0n, repeated: undefined };
+  return { log: "", logId: "", oldCursor: undefined, newCursor: 0n, repeated: undefined, skipped: undefined };
 }
 
 export const ResetCursor: MessageFns<ResetCursor> = {
@@ -7917,6 +7924,12 @@ export const ResetCursor: MessageFns<ResetCursor> = {
         throw new globalThis.Error("value provided for field message.repeated of type uint64 too large");
       }
       writer.uint32(160).uint64(message.repeated);
+    }
+    if (message.skipped !== undefined) {
+      if (BigInt.asUintN(64, message.skipped) !== message.skipped) {
+        throw new globalThis.Error("value provided for field message.skipped of type uint64 too large");
+      }
+      writer.uint32(168).uint64(message.skipped);
     }
     return writer;
   },
@@ -7974,6 +7987,14 @@ export const ResetCursor: MessageFns<ResetCursor> = {
             message.repeated = reader.uint64() as bigint;
             continue;
           }
+          case 21: {
+            if (tag !== 168) {
+              break;
+            }
+
+            message.skipped = reader.uint64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -8000,6 +8021,7 @@ export const ResetCursor: MessageFns<ResetCursor> = {
     message.repeated = (object.repeated !== undefined && object.repeated !== null)
       ? BigInt(object.repeated)
       : undefined;
+    message.skipped = (object.skipped !== undefined && object.skipped !== null) ? BigInt(object.skipped) : undefined;
     return message;
   },
 };

@@ -1,8 +1,34 @@
-import { Buffer } from 'node:buffer';
-import { jsonField, jsonNumberText } from '@commitlog/runtime';
-import { invalid, type Parameters } from './parameters.js';
-import { isText } from './record-forms.js';
+import { Buffer, isUtf8 } from 'node:buffer';
+import { jsonField, jsonNumberText } from './json-field.js';
 
+/* The filters with which the console and `commitlog consume` search records. */
+
+/** Each part may be absent or empty. */
+export interface RecordFilter {
+  /** A text that the key, the value or the value of a header contains, in any case. */
+  readonly text?: string | undefined;
+  /** Conditions on the fields of a JSON value, such as `paid = true and total > 9`. */
+  readonly fields?: string | undefined;
+}
+
+export interface FilteredRecord {
+  readonly key?: Buffer | undefined;
+  readonly value: Buffer;
+  readonly headers: readonly { readonly value?: Buffer | undefined }[];
+}
+
+/** A part of a filter is malformed or too long. */
+export class FilterError extends Error {
+  readonly part: keyof RecordFilter;
+
+  constructor(part: keyof RecordFilter, message: string) {
+    super(message);
+    this.part = part;
+  }
+}
+
+/** Bytes after this number do not decide whether a value is text. */
+const sniffedBytesMax = 64 * 1024;
 const lengthMax = 1000;
 const conditionsMax = 10;
 const quoted = String.raw`"(?:[^"\\]|\\.)*"|'[^']*'`;
@@ -20,14 +46,21 @@ const operators: Readonly<Record<string, (order: number) => boolean>> = {
   '>=': (order) => order >= 0,
 };
 
+/** @throws FilterError */
+export function recordFilter({ text = '', fields = '' }: RecordFilter): (record: FilteredRecord) => boolean {
+  const [hasText, hasFields] = [textFilter(text), fieldFilter(fields)];
+  return (record) =>
+    (hasText(record.key) || hasText(record.value) || record.headers.some(({ value }) => hasText(value))) &&
+    hasFields(record.value);
+}
+
 /**
- * Whether bytes contain the text of a parameter. Ignores case. Bytes that the page shows in
- * hexadecimal are also found in that form.
+ * Whether bytes contain a text. Ignores case. Binary data is also found in hexadecimal.
  *
- * @throws ApiError `INVALID_REQUEST`
+ * @throws FilterError
  */
-export function textFilter(parameters: Parameters, name: string): (bytes: Buffer | undefined) => boolean {
-  const wanted = limited(parameters, name).toLowerCase();
+export function textFilter(text: string): (bytes: Buffer | undefined) => boolean {
+  const wanted = limited(text, 'text').toLowerCase();
   if (wanted === '') return () => true;
   const binary = /^([\da-f]{2} ?)+$/.test(wanted) ? Buffer.from(wanted.replaceAll(' ', ''), 'hex') : undefined;
   return (bytes) => {
@@ -37,22 +70,23 @@ export function textFilter(parameters: Parameters, name: string): (bytes: Buffer
   };
 }
 
-/**
- * Whether a value is JSON that meets the parameter `fields`, such as `paid = true and total > 9`.
- *
- * @throws ApiError `INVALID_REQUEST`
- */
-export function fieldFilter(parameters: Parameters): (value: Buffer) => boolean {
-  const filter = limited(parameters, 'fields').trim();
+/** Whether bytes are UTF-8 without a "binary data byte" of WHATWG MIME Sniffing. */
+export function isText(bytes: Buffer): boolean {
+  const isBinary = (byte: number): boolean => byte < 0x20 && !'\t\n\f\r\u001b'.includes(String.fromCharCode(byte));
+  return isUtf8(bytes) && !bytes.subarray(0, sniffedBytesMax).some(isBinary);
+}
+
+function fieldFilter(fields: string): (value: Buffer) => boolean {
+  const filter = limited(fields, 'fields').trim();
   if (filter === '') return () => true;
   const matches = [...filter.matchAll(conditionPattern)];
   const rest = filter.slice(matches.reduce((sum, [whole]) => sum + whole.length, 0));
   if (rest !== '') {
     const expected = 'conditions such as customer.city = "New York" and total > 100';
-    throw invalid('fields', `expected ${expected}, got: ${rest.slice(0, 100)}`);
+    throw new FilterError('fields', `expected ${expected}, got: ${rest.slice(0, 100)}`);
   }
   if (matches.length > conditionsMax)
-    throw invalid('fields', `expected at most ${conditionsMax} conditions, got ${matches.length}`);
+    throw new FilterError('fields', `expected at most ${conditionsMax} conditions, got ${matches.length}`);
   const conditions = matches.map(([, path, operator, operand]) => conditionOf(unquoted(path!), operator!, operand!));
   return (value) => {
     const text = value.toString().trimStart();
@@ -106,8 +140,7 @@ function parsed(text: string): unknown {
   }
 }
 
-function limited(parameters: Parameters, name: string): string {
-  const text = parameters[name] ?? '';
+function limited(text: string, part: keyof RecordFilter): string {
   if (text.length <= lengthMax) return text;
-  throw invalid(name, `expected at most ${lengthMax} characters, got ${text.length}`);
+  throw new FilterError(part, `expected at most ${lengthMax} characters, got ${text.length}`);
 }

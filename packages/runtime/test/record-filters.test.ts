@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { expect, it } from 'vitest';
-import { fieldFilter } from '../../src/console/record-filters.js';
+import { recordFilter } from '../src/record-filters.js';
 
 const order = Buffer.from(
   '{"id":9007199254740993,"total":20,"price":"9.50","zip":"007","day":"2026-03-01","paid":true,"note":null,"sold to":{"name":"A and \\"B\\""},"items":[{"n":1}]}',
@@ -18,13 +18,13 @@ it.each([
   ['items.0.n = 1', 'items.length = 1'],
   ['items != null', 'missing != null'],
 ])('a value meets %s, but not %s', (met, unmet) => {
-  expect([met, unmet].map((fields) => fieldFilter({ fields })(order))).toEqual([true, false]);
+  expect([met, unmet].map((fields) => recordFilter({ fields })({ value: order, headers: [] }))).toEqual([true, false]);
 });
 
 it.each(['', 'text', '{"a":'])('the value %j meets no condition', (value) => {
-  expect(fieldFilter({ fields: 'a != 1' })(Buffer.from(value))).toBe(false);
+  expect(recordFilter({ fields: 'a != 1' })({ value: Buffer.from(value), headers: [] })).toBe(false);
 });
 
 it.each(['paid', 'a =', 'a = New York', 'a = 1 or b = 2', 'a = 1 and', 'a = "b', 'a <> 1'])('refuses %s', (fields) => {
-  expect(() => fieldFilter({ fields })).toThrow('expected conditions such as');
+  expect(() => recordFilter({ fields })).toThrow('expected conditions such as');
 });
