@@ -1,6 +1,7 @@
 /**
  * Backups and the archive, in a directory and with SeaweedFS on loopback. The bucket is compared
- * with plain transfers to the same server.
+ * with plain transfers to the same server, of four objects of 8 MiB at a time. Records have 1,000
+ * random bytes. In the place `delayed`, a proxy delays each request by 30 ms.
  *
  *     pnpm bench bucket [--only A,B] [--places A,B] [--rounds N] [--megabytes N] [--logs N]
  *       [--nodes N] [--busy-logs N] [--all-logs N] [--appends-per-second N] [--json]

@@ -12,10 +12,10 @@
  *     --json                 prints the result as JSON, in the last line of standard output
  *
  * A warm-up ends when the geometric mean of the cases' rates is level, which takes at least 30 s.
- * Each system has one client of its own library at the leader, and all but etcd remove their records
- * after a turn. etcd stores each record as a key, in transactions of 128 puts, and reads pages of
- * 1,000. NATS has a stream in files and atomic batches of 1,000, and syncs only as `natsSync`. Its
- * reader is a push consumer without acknowledgements and without TLS.
+ * Each system has one client of its own library at the leader, and all but etcd remove their
+ * records after a turn. etcd stores each record as a key, in transactions of 128 puts, and reads
+ * pages of 1,000. NATS has a stream in files and atomic batches of 1,000, and syncs only as
+ * `natsSync`. Its reader is a push consumer without acknowledgements and without TLS.
  * Kafka has KRaft, one partition, `min.insync.replicas=2` and `acks=all`. Its `linger.ms` is 0 for
  * single appends, and 5 for batches of 1 MiB.
  *
