@@ -46,7 +46,7 @@ export async function retentionLossesOf(request: ConsoleRequest): Promise<Losses
   return await lossesOf(log, request, async (call, { startOffset, endOffset, bytes, archive }) => {
     const time = Math.max(clock.wallMs() - (maxAgeMs ?? Number.POSITIVE_INFINITY), 0);
     const byAge = time === 0 ? startOffset : (await session.findBatch(call, { time }, { uncommitted: true }))?.offset;
-    // This takes all records to have the same size.
+    // This assumes that all records have the same size.
     const keptPart = Math.min(maxBytes / (bytes + (archive?.bytes ?? 0)), 1);
     const bySize = endOffset - Math.ceil((endOffset - startOffset) * keptPart);
     return bySize > (byAge ?? endOffset) ? { offset: bySize, isEstimate: true } : { offset: byAge ?? endOffset };

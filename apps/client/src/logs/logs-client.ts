@@ -132,7 +132,7 @@ export class LogsClient implements Logs {
     requireOptions('logs.close', options);
     const request = { prefix: named(name), after: '', limit: 1, deleted: false };
     let logId: string | undefined;
-    // With the id, a late request cannot close a new log. `produce` allows no description.
+    // With the id, a late request cannot close a new log. Listing it needs only `produce`.
     const readCondition = async (how: CallTimeout): Promise<Condition> => {
       logId ??= (await this.#scope.logs.listLogs(request, how)).logs.find(({ log }) => log === name)?.id;
       return { logId };

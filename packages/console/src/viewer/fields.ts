@@ -71,22 +71,33 @@ export interface Place {
   readonly value: string;
 }
 
-/** @param first the place that is chosen at first. Default: the first kind */
-export function placeField(option: string, label: string, kinds: readonly Place['kind'][], first?: Place): Field {
+/** The inputs for an offset and a time. Only that of the chosen kind is shown and required. */
+export function placeInputs(kind: HTMLSelectElement, first?: Place): Record<'offset' | 'time', HTMLInputElement> {
   const inputs = {
     offset: element('input', { type: 'number', min: 0, 'aria-label': 'Offset' }),
     time: element('input', { type: 'datetime-local', step: 1, 'aria-label': 'Time' }),
   };
-  const showInput = (): void => {
+  const show = (): void => {
     for (const [name, input] of Object.entries(inputs)) {
       input.required = kind.value === name;
       input.hidden = input.disabled = !input.required;
     }
   };
-  const options = kinds.map((each) => element('option', { value: each, selected: each === first?.kind }, places[each]));
-  const kind = element('select', { input: showInput }, ...options);
+  if (first !== undefined) kind.value = first.kind;
   if (first?.kind === 'offset' || first?.kind === 'time') inputs[first.kind].value = first.value;
-  showInput();
+  kind.addEventListener('input', show);
+  show();
+  return inputs;
+}
+
+export function placeOptions(kinds: readonly Place['kind'][]): HTMLOptionElement[] {
+  return kinds.map((value) => element('option', { value }, places[value]));
+}
+
+/** @param first the place that is chosen at first. Default: the first kind */
+export function placeField(option: string, label: string, kinds: readonly Place['kind'][], first?: Place): Field {
+  const kind = element('select', {}, ...placeOptions(kinds));
+  const inputs = placeInputs(kind, first);
   const value = (): string => {
     if (kind.value === 'offset') return inputs.offset.value;
     // The command line may run in another time zone.

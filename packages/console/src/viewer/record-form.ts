@@ -1,8 +1,7 @@
 import { type Address, remember } from './address.js';
 import { element } from './dom.js';
-import type { Place } from './fields.js';
+import { type Place, placeInputs, placeOptions } from './fields.js';
 import type { Filter } from './record-search.js';
-import { zoneName } from './shown.js';
 
 /** The records that a page shows. */
 export interface Choice extends Filter {
@@ -20,14 +19,11 @@ export class RecordForm {
   readonly root: HTMLElement;
   readonly #from = element(
     'select',
-    { 'aria-label': 'From', change: () => this.#fromChanged() },
+    { 'aria-label': 'From' },
     element('option', { value: '' }, 'Newest records'),
-    element('option', { value: 'start' }, 'Start of the log'),
-    element('option', { value: 'offset' }, 'Offset'),
-    element('option', { value: 'time' }, `Time (${zoneName})`),
+    ...placeOptions(['start', 'offset', 'time']),
   );
-  readonly #offset = element('input', { type: 'number', min: 0, 'aria-label': 'Offset' });
-  readonly #time = element('input', { type: 'datetime-local', step: 1, 'aria-label': 'Time' });
+  readonly #inputs: ReturnType<typeof placeInputs>;
   readonly #filter = element('input', {
     type: 'search',
     placeholder: 'Key, value or header contains…',
@@ -45,13 +41,11 @@ export class RecordForm {
   #choice: Choice;
 
   constructor({ parameters }: Address, { onChoice, onLive }: RecordFormListeners) {
-    this.#from.value = parameters.get('from') ?? '';
-    this.#offset.value = parameters.get('offset') ?? '';
-    this.#time.value = parameters.get('time') ?? '';
+    const kind = (parameters.get('from') ?? '') as Place['kind'] | '';
+    this.#inputs = placeInputs(this.#from, kind === '' ? undefined : { kind, value: parameters.get(kind) ?? '' });
     this.#filter.value = parameters.get('filter') ?? '';
     this.#fields.value = parameters.get('fields') ?? '';
     this.#isLive.checked = parameters.get('live') !== 'no';
-    this.#fromChanged();
     this.#choice = this.#typed();
     const submit = (event: Event): void => {
       event.preventDefault();
@@ -66,7 +60,7 @@ export class RecordForm {
     this.root = element(
       'form',
       { class: 'bar', submit },
-      ...[this.#from, this.#offset, this.#time, this.#filter, this.#fields],
+      ...[this.#from, this.#inputs.offset, this.#inputs.time, this.#filter, this.#fields],
       element('label', { class: 'check' }, this.#isLive, 'Live'),
       element('button', { type: 'submit' }, 'Read'),
     );
@@ -90,16 +84,9 @@ export class RecordForm {
     const filter = { text: this.#filter.value, fields: this.#fields.value.trim() };
     const kind = this.#from.value as Place['kind'] | '';
     if (kind === '') return { ...filter, from: undefined };
-    const value = kind === 'offset' ? this.#offset.value : this.#time.value;
+    const value = this.#inputs[kind === 'offset' ? kind : 'time'].value;
     // An address may lack the value.
     return { ...filter, from: kind === 'start' || value === '' ? { kind: 'start', value: '' } : { kind, value } };
-  }
-
-  #fromChanged(): void {
-    for (const [kind, input] of Object.entries({ offset: this.#offset, time: this.#time })) {
-      input.required = this.#from.value === kind;
-      input.hidden = input.disabled = !input.required;
-    }
   }
 
   #remember(): void {
