@@ -111,7 +111,18 @@ describe.skipIf(whyNoBrowser !== null)('the console of a cluster', () => {
       );
     });
 
-    test('a lower retention says the same', async () => {
+    test('a trim names the forks that lose the records, too', async () => {
+      await fill('original', 10);
+      await client.logs.fork('original', 'branch');
+      const page = await open('log/original');
+      const submit = await press(page, 'Delete old records');
+      await page.getByLabel('First offset to keep').fill('10');
+      await submit.click();
+      const warning = await messageOf(page).filter({ hasText: 'deleted' }).textContent();
+      expect(warning).toContain('Forks lose those that they share: branch.');
+    });
+
+    test('a lower retention says how many records go, and names the groups', async () => {
       await nextSecond();
       const page = await open('log/jobs');
       const submit = await press(page, 'Edit settings');

@@ -128,3 +128,18 @@ it('a producer stores a value once if its own fetch loses the response', async (
   await producer.flush();
   expect([losing.mock.calls.length, await (await fetch(url)).json()]).toEqual([2, [1, 2, 3]]);
 });
+
+it('a request with a malformed header fails instead of being repeated', async () => {
+  const init = { headers: { authorization: 'Bearer …' }, signal: AbortSignal.timeout(5000) };
+  await expect(repeatingFetch(await openStream(), init)).rejects.toThrow(TypeError);
+});
+
+it('a producer works on a page without TLS, which has no randomUUID', async () => {
+  const url = await openStream();
+  vi.stubGlobal('crypto', { getRandomValues: crypto.getRandomValues.bind(crypto) });
+  onTestFinished(() => void vi.unstubAllGlobals());
+  const producer = openProducer({ url });
+  producer.append(3);
+  await producer.flush();
+  expect(await (await fetch(`${url}?offset=-1`)).json()).toEqual([1, 2, 3]);
+});

@@ -216,3 +216,47 @@ it('holds read_uncommitted before an open transaction of the SDK, until it commi
   for (const [read] of await Promise.all(waiting)) expect(read).toMatchObject({ values: ['sdk'] });
   await ofKafka.abort();
 });
+
+it('a log becomes one of JSON despite an aborted text, and stays so when that is repeated', async () => {
+  const { logs } = sessionOn(cluster.agents.get('n1')!);
+  const asJson = { contentType: 'application/json' };
+  await logs.create('retyped');
+  const producer = await producerOf('retyped');
+  for (const [value, outcome] of [
+    ['text', 'abort'],
+    ['1', 'commit'],
+  ] as const) {
+    const transaction = await producer.transaction();
+    await send(transaction, 'retyped', value);
+    await transaction[outcome]();
+  }
+  await expect.poll(() => valuesAt(cluster.kafkaBrokers[0]!, 'retyped'), patience).toEqual(['1']);
+  for (const _ of ['first', 'repeated'])
+    expect((await logs.change('retyped', {}, asJson)).stream).toMatchObject(asJson);
+});
+
+it('a change to JSON is undone for a text in an open transaction, and changes nothing else', async () => {
+  const { logs } = sessionOn(cluster.agents.get('n1')!);
+  await logs.create('undecided');
+  const transaction = await (await producerOf('undecided')).transaction();
+  await send(transaction, 'undecided', 'text');
+  const change = logs.change('undecided', { retention: { maxAgeMs: 1000 } }, { contentType: 'application/json' });
+  await expect(change).rejects.toThrow('is not JSON');
+  const { stream, settings } = (await logs.describe('undecided')).log;
+  expect([stream?.contentType, settings.retention]).toEqual(['application/octet-stream', {}]);
+  await transaction.abort();
+});
+
+it('the repetition of a stored text is acknowledged after its log has become one of JSON', async () => {
+  const session = sessionOn(cluster.agents.get('n1')!);
+  const call = { log: 'repeated-text' };
+  await session.logs.create(call.log);
+  const { producerId, producerEpoch } = await session.openProducer(call, { name: 'shop' });
+  const append = (baseSequence: number) =>
+    session.append(call, encodeBatch([{ value: Buffer.from('text') }], { producerId, producerEpoch, baseSequence }));
+  await append(0);
+  await session.logs.trim(call, 1);
+  await session.logs.change(call.log, {}, { contentType: 'application/json' });
+  expect(await append(0)).toMatchObject({ baseOffset: 0 });
+  await expect(append(1)).rejects.toThrow('takes only JSON');
+});

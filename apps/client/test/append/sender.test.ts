@@ -571,3 +571,23 @@ test('repeats batches one at a time for a full sink, and lets no new one overtak
   await clock.pass(0);
   expect(sequences()).toEqual([2, 3]);
 });
+
+test('is not caught up with an open append because a later one is cancelled', async () => {
+  const { sender, clock, opened } = openSender();
+  outcomeOf(sender.append({ value: big('earlier') }));
+  await clock.pass(0);
+  opened();
+  let isCaughtUp = false;
+  void sender.caughtUp().then(() => {
+    isCaughtUp = true;
+  });
+  const abort = new AbortController();
+  outcomeOf(sender.append({ value: big('cancelled') }, undefined, abort));
+  outcomeOf(sender.append({ value: big('later') }));
+  abort.abort();
+  await clock.pass(0);
+  expect(isCaughtUp).toBe(false);
+  sender.answered(place(0));
+  await clock.pass(0);
+  expect([isCaughtUp, sender.pending]).toEqual([true, 1]);
+});
