@@ -202,8 +202,9 @@ export class Compactor implements Reliever {
       throw new ReplicatedLogError('invalid', message, { field: 'since' });
     }
     if (this.#isCompactedThrough(index)) {
-      const { problem: _ofLaterRun, ...status } = this.status;
-      return { ...status, since: index, isDone: true };
+      // The rest of the status concerns a later run, or one that will find nothing to do.
+      const { last } = this.status;
+      return { ...(last && { last }), since: index, isDone: true };
     }
     if (since === undefined || index > this.#requested) this.#job.forgetFailure();
     this.#requested = Math.max(this.#requested, index);

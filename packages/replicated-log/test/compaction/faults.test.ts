@@ -37,6 +37,17 @@ test('a read that begins during a trim of the history never skips its first reco
   expect(answers).toEqual(new Set(['0:a=1 1:b=1 2:c=1', 'out-of-range']));
 });
 
+test('the answer to a finished request says nothing of a later run', async () => {
+  logs = await new KeyedLogs('later').startAll();
+  await logs.write('a=1', 'a=2');
+  const { since, last } = await logs.compact();
+  await logs.write('a=3');
+  const leader = await logs.leading();
+  logs.isCurrent = () => new Promise(() => {});
+  expect(await logs.settled(leader.compact())).toMatchObject({ isDone: false, running: { phase: 'waiting' } });
+  expect(await logs.settled(leader.compact(since))).toEqual({ since, last, isDone: true });
+});
+
 test('a read from a time continues if a run removes the segment that it searches', async () => {
   logs = new KeyedLogs('time');
   let stall: Promise<void> | undefined;
