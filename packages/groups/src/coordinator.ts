@@ -235,7 +235,9 @@ export class GroupCoordinator {
     return await this.#rounds.run({
       groups: [...valid.map(({ group }) => group), ...Array.from(replaying, ({ group }) => replayGroupOf(group))],
       isCreating: valid.some(({ report }) => !report.isLeaving),
-      caller: valid.every((request) => this.#isHeartbeat(request)) ? valid[0]?.report.id : undefined,
+      // A join names its caller too, so that the calls which follow it at once do not wait.
+      caller: valid.find(({ report }) => !report.isLeaving)?.report.id,
+      isUrgent: !valid.every((request) => this.#isHeartbeat(request)),
       change: (find, nowMs) => {
         const heard = requests.map((request) =>
           request instanceof ApiError

@@ -81,6 +81,8 @@ export interface Step<Answer> {
   readonly isKafka?: boolean;
   /** Names the sender of a heartbeat or commit, which may wait: see {@link TimedCallers}. */
   readonly caller?: string | undefined;
+  /** Whether it must not wait although it has a `caller`, such as a join. Default: false. */
+  readonly isUrgent?: boolean;
   /** Whether no client needs its answer, so that it waits for further steps. Default: false. */
   readonly isBackground?: boolean;
   /** The values that it adds. Without room for them, the step fails. */
@@ -134,8 +136,10 @@ export class Rounds {
   run<Answer>(step: Step<Answer>): Promise<Answer> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ ...step, resolve: resolve as Waiting['resolve'], reject });
-      const { caller, isBackground = false } = step;
-      if (caller === undefined ? !isBackground : this.#callers.isUrgent(caller, this.#with.clock.monotonicMs())) {
+      const { caller, isUrgent = false, isBackground = false } = step;
+      const nowMs = this.#with.clock.monotonicMs();
+      const mayWait = caller === undefined ? isBackground : !this.#callers.isUrgent(caller, nowMs);
+      if (isUrgent || !mayWait) {
         this.#isUrgent = true;
         this.#endGathering?.();
       }

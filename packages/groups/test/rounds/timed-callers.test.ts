@@ -92,6 +92,8 @@ it('answers a member that joins or leaves at once, also among many heartbeats', 
   expect(new Set(await heartbeats())).toEqual(new Set([30 + roundMs]));
   await system.pass(600);
   expect([await system.result(delayOf(50)), await system.result(delayOf(0, true))]).toEqual([roundMs, roundMs]);
+  // A worker repeats its first call on a stream, before it starts its handlers.
+  expect(await system.result(delayOf(50))).toBe(roundMs);
 });
 
 it.each([1000, 200])('gathers for 30 ms if 1,000 consumers commit every %i ms', async (pauseMs) => {
