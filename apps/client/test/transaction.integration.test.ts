@@ -205,6 +205,57 @@ test('runs more transactions at once than it has ids, and ends them before it cl
   expect((await valuesOf('busy')).sort()).toEqual(values.sort());
 });
 
+/** Counts the attempts that reach a coordinator from now on. */
+function countAttempts(): () => number {
+  const starts = [...cluster.agents.values()].map(({ node }) => vi.spyOn(node.groups.transactions, 'start'));
+  return () => starts.reduce((sum, { mock }) => sum + mock.calls.length, 0);
+}
+
+test.each(['', 'before', 'after'] as const)('concurrent ones share a commit, which fails: %j', async (when) => {
+  const logs = [`shared-${when}a`, `shared-${when}b`];
+  await create(...logs);
+  if (when !== '') failCommit(when);
+  const attempts = countAttempts();
+  const inputs = Array.from({ length: 20 }, (_, at) =>
+    logs.map((log, which) => ({
+      log,
+      records: Array.from({ length: 1 + ((at + which) % 3) }, (_, number) => ({ value: `${at} ${which} ${number}` })),
+    })),
+  );
+  const results = await Promise.all(inputs.map((parts) => client.transaction(parts)));
+  expect(attempts()).toBeLessThan(5);
+  for (const [which, log] of logs.entries()) {
+    const stored = await Array.fromAsync(client.log(log).read(), ({ offset, value }) => ({ offset, value }));
+    const promised = inputs.flatMap((parts, at) =>
+      parts[which]!.records.map(({ value }, number) => ({ offset: results[at]![which]![number]!.offset, value })),
+    );
+    expect(stored).toEqual(promised);
+  }
+});
+
+test('a refused record, a condition or a signal fails only its own transaction', async () => {
+  await create('plain');
+  await client.logs.create('strict', { contentType: 'application/json' });
+  const both = (value: string, offset?: number) => [part('plain', value, offset), part('strict', value)];
+  const leaving = new AbortController();
+  const all = Promise.allSettled([
+    client.transaction(both('1')),
+    client.transaction(both('no JSON')),
+    client.transaction(both('2'), { signal: leaving.signal }),
+    client.transaction(both('3', 1000)),
+    client.transaction(both('4')),
+  ]);
+  leaving.abort();
+  expect(await all).toMatchObject([
+    { status: 'fulfilled' },
+    { reason: { code: 'INVALID_ARGUMENT', outcome: 'not-applied' } },
+    { reason: { code: 'ABORTED', outcome: 'not-applied' } },
+    { reason: { code: 'OFFSET_MISMATCH', outcome: 'not-applied' } },
+    { status: 'fulfilled' },
+  ]);
+  for (const log of ['plain', 'strict']) expect((await valuesOf(log)).sort()).toEqual(['1', '4']);
+});
+
 /** Starts a consumer that copies `<name>-in` into two logs. It fails for the value `bad`. */
 function copying(name: string, from = client) {
   const consumer = from.consumer({

@@ -7,9 +7,9 @@ import {
   scheduleNameOf,
   transactionPartsMax,
 } from '@commitlog/api/client';
-import { batchBytesMaxLargest, encodeBatch, type RecordInput } from '@commitlog/record';
+import type { RecordInput } from '@commitlog/record';
 import { recordsOf, requireValidKeys } from '../append/batch-records.js';
-import { invalidCall, needsOnePartition, unencodable } from '../failures.js';
+import { invalidCall, needsOnePartition } from '../failures.js';
 import type { OpenPartitions } from '../logs/partitions-client.js';
 import { type Codec, requireCodec } from '../public/codec.js';
 import { requireWithin } from '../public/options.js';
@@ -27,7 +27,7 @@ export interface EncodedPart {
 }
 
 /** The records of a transaction for one log or partition. */
-interface Target {
+export interface Target {
   readonly log: string;
   /** Only of a partition, so that a log which was created again does not get misplaced keys. */
   logId?: string | undefined;
@@ -86,7 +86,7 @@ function encodedPart(part: TransactionPart<unknown>, ofClient: Codec<unknown>, m
   return { log, expectedOffset, records: records.map(copyOfRecord), isForSchedule };
 }
 
-/** The parts of a transaction, as one batch for each log and partition. */
+/** The parts of a transaction, with the records of each log and partition together. */
 export class RoutedParts {
   readonly #targets: Map<string, Target> = new Map();
   /** For each record of each part. */
@@ -122,23 +122,11 @@ export class RoutedParts {
     }
   }
 
-  /** Number of records. */
-  get count(): number {
-    return this.#places.reduce((sum, { length }) => sum + length, 0);
+  get targets(): readonly Target[] {
+    return [...this.#targets.values()];
   }
 
-  /** @throws CommitlogError `INVALID_ARGUMENT`, `TOO_LARGE` */
-  batches(): (Omit<Target, 'records'> & { readonly batch: Buffer })[] {
-    return Array.from(this.#targets.values(), ({ records, ...target }) => {
-      try {
-        return { ...target, batch: encodeBatch(records, { batchBytesMax: batchBytesMaxLargest }) };
-      } catch (error) {
-        throw unencodable(error, records);
-      }
-    });
-  }
-
-  /** @param firsts the place of the first record of each batch */
+  /** @param firsts the place of the first record of each target */
   placesAfter(firsts: readonly Appended[]): Appended[][] {
     const firstOf = new Map(Array.from(this.#targets.values(), (target, at) => [target, firsts[at]!]));
     return this.#places.map((ofPart) =>

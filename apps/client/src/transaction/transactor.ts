@@ -1,17 +1,18 @@
 import { ApiError, type groupsV1 } from '@commitlog/api/client';
-import { batchBytesMaxLargest, compressBatch } from '@commitlog/record';
+import { batchBytesMaxLargest, compressBatch, encodeBatch } from '@commitlog/record';
 import { Backoff, sleep, TaskLimit } from '@commitlog/runtime';
 import { type CallRole, roleKey } from '../cluster/balancer.js';
 import { askAnyServer, type CallTimeout } from '../connection/any-server.js';
 import type { ClientScope } from '../connection/scopes.js';
 import { CommitlogError } from '../errors.js';
-import { toCommitlogError, tooLarge, tooLate } from '../failures.js';
+import { toCommitlogError, tooLarge, tooLate, unencodable } from '../failures.js';
 import { findPartitioned, type OpenPartitions } from '../logs/partitions-client.js';
 import type { Codec } from '../public/codec.js';
 import type { Appended } from '../public/record.js';
 import type { TransactionPart } from '../public/transactions.js';
 import { IdPool } from './id-pool.js';
-import { type EncodedPart, encodedParts, RoutedParts } from './routed-parts.js';
+import { type EncodedPart, encodedParts, RoutedParts, type Target } from './routed-parts.js';
+import { type CallState, SharedRequests } from './shared-requests.js';
 
 /** The records of a consumer whose results a transaction has. */
 export interface ConsumerInput {
@@ -28,13 +29,7 @@ interface CallOptions {
   readonly input?: ConsumerInput;
 }
 
-/** One transaction. */
-interface Call extends CallOptions {
-  /** By the monotonic clock. */
-  endMs: number;
-  /** Whether an attempt without an answer may have committed, or may still commit. */
-  isInDoubt: boolean;
-}
+type Call = CallState & CallOptions;
 
 /**
  * Further transactions of a client wait, so that it takes a limited number of the cluster's ids.
@@ -60,7 +55,7 @@ export function transactorOf(scope: ClientScope): Transactor {
 }
 
 /**
- * Sends each transaction as one request, and repeats that until it knows the outcome. Requests and
+ * Sends each transaction in one request, and repeats that until it knows the outcome. Requests and
  * their attempts are numbered, so the coordinator commits each at most once.
  */
 export class Transactor {
@@ -69,11 +64,14 @@ export class Transactor {
   /** Apart from the others, because they keep their turns beyond any deadline. */
   readonly #ofConsumers = new TaskLimit(runningMax);
   readonly #ids: IdPool;
+  readonly #shared: SharedRequests;
   readonly #partitioned: Map<string, OpenPartitions> = new Map();
 
   constructor(scope: ClientScope) {
     this.#scope = scope;
-    this.#ids = new IdPool(scope.components.clock);
+    const { clock } = scope.components;
+    this.#ids = new IdPool(clock);
+    this.#shared = new SharedRequests(scope.init, { clock, send: (targets, call) => this.#send(targets, call) });
   }
 
   /** Call this in the span that the records belong to. @throws CommitlogError `INVALID_ARGUMENT` */
@@ -111,12 +109,16 @@ export class Transactor {
     for (const { log, expectedOffset } of parts) {
       if (expectedOffset !== undefined && this.#partitioned.get(log)?.logs.length !== 1) this.#partitioned.delete(log);
     }
+    // A signal, a cursor or a condition would also decide the outcome of the other transactions.
+    const isAlone =
+      call.signal !== undefined || call.input !== undefined || parts.some((part) => part.expectedOffset !== undefined);
     for (;;) {
       const known = new Map<string, OpenPartitions>();
       for (const { log } of parts) if (this.#partitioned.has(log)) known.set(log, this.#partitioned.get(log)!);
       const routed = new RoutedParts(parts, known, random.uint32());
+      const { targets } = routed;
       try {
-        return routed.placesAfter(await this.#send(this.#appendsOf(routed), call));
+        return routed.placesAfter(await (isAlone ? this.#send(targets, call) : this.#shared.send(targets, call)));
       } catch (error) {
         const refusal = error instanceof CommitlogError && !call.isInDoubt ? error.cause : undefined;
         if (!(refusal instanceof ApiError)) throw error;
@@ -132,14 +134,24 @@ export class Transactor {
     }
   }
 
-  #appendsOf(routed: RoutedParts): groupsV1.AtomicAppend[] {
-    const batches = routed.batches();
+  /** @throws CommitlogError `INVALID_ARGUMENT`, `TOO_LARGE` */
+  #appendsOf(targets: readonly Target[]): groupsV1.AtomicAppend[] {
+    const batches = targets.map(({ records, ...target }) => {
+      try {
+        return { ...target, batch: encodeBatch(records, { batchBytesMax: batchBytesMaxLargest }) };
+      } catch (error) {
+        throw unencodable(error, records);
+      }
+    });
     const { init, connections } = this.#scope;
     const namesBytes = batches.reduce((sum, { log, logId = '' }) => sum + log.length + logId.length + fieldBytes, 0);
     const bytes = batches.reduce((sum, { batch }) => sum + batch.length, Math.max(0, namesBytes - spareBytes));
     // The server checks the limit of the cluster, but gRPC would refuse this without an
     // explanation.
-    if (bytes > batchBytesMaxLargest) throw tooLarge({ bytes, count: routed.count }, connections.cluster.batchBytesMax);
+    if (bytes > batchBytesMaxLargest) {
+      const count = targets.reduce((sum, { records }) => sum + records.length, 0);
+      throw tooLarge({ bytes, count }, connections.cluster.batchBytesMax);
+    }
     return batches.map(({ log, logId, batch, expectedOffset }) => ({
       log,
       logId,
@@ -163,9 +175,10 @@ export class Transactor {
     return idsOf(found) !== idsOf(known.get(name));
   }
 
-  /** @returns the place of the first record of each batch */
-  async #send(appends: groupsV1.AtomicAppend[], call: Call): Promise<Appended[]> {
+  /** @returns the place of the first record of each target */
+  async #send(targets: readonly Target[], call: Call): Promise<Appended[]> {
     const { groups, components, connections } = this.#scope;
+    const appends = this.#appendsOf(targets);
     const startedMs = components.clock.monotonicMs();
     const logs = appends.map(({ log }) => log);
     const slot = this.#ids.take(logs) ?? {

@@ -1,4 +1,5 @@
 import { ApiError, type groupsV1 } from '@commitlog/api/client';
+import { nodeClock } from '@commitlog/runtime/node';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, test } from 'vitest';
 import { CallStarts } from '../../src/call-starts.js';
@@ -8,6 +9,9 @@ import { type ConsumerInput, transactorOf } from '../../src/transaction/transact
 /** A client whose server takes 5 s for a log in `slow`, and never answers for one in `silent`. */
 function rig({ slow = '', silent = '', refusal = undefined as ApiError | undefined, valueBytes = 3 } = {}) {
   const clock = new SimulatedClock();
+  const after = clock.after.bind(clock);
+  // Transactions gather until the end of the turn.
+  clock.after = (delayMs, callback) => (delayMs === 0 ? nodeClock.after(0, callback) : after(delayMs, callback));
   let created = 0;
   let usedId = '';
   const groups = {
