@@ -38,6 +38,11 @@ const runningMax = 2;
 /** They wait no longer than this, in ms, because those requests may hang. */
 const waitMsMax = 50;
 const requestBytesMax = 256 * 1024;
+/**
+ * The share of its remaining time that a transaction may lose by waiting, or because its request
+ * ends at the earliest of several deadlines.
+ */
+const lostShareMax = 1 / 20;
 
 /**
  * Commits concurrent transactions together, because a commit of any size costs the cluster five
@@ -46,13 +51,10 @@ const requestBytesMax = 256 * 1024;
  */
 export class SharedRequests {
   readonly #with: SharedRequestsComponents;
-  /** A request ends at the earliest of its deadlines, so they may differ only by this time. */
-  readonly #spreadMsMax: number;
   readonly #queues: Map<string, Queue> = new Map();
 
-  constructor({ deadlineMs }: { readonly deadlineMs: number }, components: SharedRequestsComponents) {
+  constructor(components: SharedRequestsComponents) {
     this.#with = components;
-    this.#spreadMsMax = deadlineMs / 20;
   }
 
   /**
@@ -63,12 +65,13 @@ export class SharedRequests {
     const key = JSON.stringify(targets.map(({ log, logId }) => [log, logId]));
     const queue = this.#queues.getOrInsert(key, { key, running: 0, waiting: [], waitingBytes: 0, timer: undefined });
     const bytes = targets.flatMap(({ records }) => records).reduce((sum, record) => sum + sizeOf(record), 0);
-    const [first] = queue.waiting;
-    const isApart = first !== undefined && Math.abs(call.endMs - first.call.endMs) > this.#spreadMsMax;
+    const spareMs = lostShareMax * Math.max(0, call.endMs - this.#with.clock.monotonicMs());
+    const isApart = queue.waiting.some((other) => Math.abs(call.endMs - other.call.endMs) > spareMs);
     if (isApart || queue.waitingBytes + bytes > requestBytesMax) this.#flush(queue);
     const transaction = { targets, call, ...Promise.withResolvers<Appended[]>() };
     queue.waitingBytes += bytes;
-    if (queue.waiting.push(transaction) === 1) this.#flushAfter(queue, queue.running < runningMax ? 0 : waitMsMax);
+    const mayWait = queue.running >= runningMax && bytes < requestBytesMax;
+    if (queue.waiting.push(transaction) === 1) this.#flushAfter(queue, mayWait ? Math.min(waitMsMax, spareMs) : 0);
     return transaction.promise;
   }
 

@@ -71,7 +71,7 @@ export class Transactor {
     this.#scope = scope;
     const { clock } = scope.components;
     this.#ids = new IdPool(clock);
-    this.#shared = new SharedRequests(scope.init, { clock, send: (targets, call) => this.#send(targets, call) });
+    this.#shared = new SharedRequests({ clock, send: (targets, call) => this.#send(targets, call) });
   }
 
   /** Call this in the span that the records belong to. @throws CommitlogError `INVALID_ARGUMENT` */
@@ -102,9 +102,6 @@ export class Transactor {
   async #routeAndSend(parts: readonly EncodedPart[], call: Call): Promise<Appended[][]> {
     const { clock, random } = this.#scope.components;
     const backoff = new Backoff(random);
-    if (clock.monotonicMs() >= call.endMs) {
-      throw tooLate(this.#scope.init.deadlineMs, 'not-applied', new Error(`${runningMax} transactions were running`));
-    }
     // Several partitions rule out a condition, so check that the log still has them.
     for (const { log, expectedOffset } of parts) {
       if (expectedOffset !== undefined && this.#partitioned.get(log)?.logs.length !== 1) this.#partitioned.delete(log);
@@ -178,8 +175,11 @@ export class Transactor {
   /** @returns the place of the first record of each target */
   async #send(targets: readonly Target[], call: Call): Promise<Appended[]> {
     const { groups, components, connections } = this.#scope;
-    const appends = this.#appendsOf(targets);
     const startedMs = components.clock.monotonicMs();
+    if (startedMs >= call.endMs) {
+      throw tooLate(this.#scope.init.deadlineMs, 'not-applied', new Error('earlier transactions were still running'));
+    }
+    const appends = this.#appendsOf(targets);
     const logs = appends.map(({ log }) => log);
     const slot = this.#ids.take(logs) ?? {
       id: (await this.#ask(call, (how) => groups.createTransactionalId({}, how))).transactionalId,

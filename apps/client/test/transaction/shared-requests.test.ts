@@ -9,18 +9,15 @@ import { type CallState, SharedRequests } from '../../src/transaction/shared-req
 function rig() {
   const clock = new SimulatedClock();
   const requests: { keys: string; call: CallState; answer(): void; reject(error: Error): void }[] = [];
-  const shared = new SharedRequests(
-    { deadlineMs: 30_000 },
-    {
-      clock,
-      send(targets, call) {
-        const { promise, resolve, reject } = Promise.withResolvers<Appended[]>();
-        const answer = () => resolve(targets.map(() => ({ offset: 10, term: 1, timeMs: 0 })));
-        requests.push({ keys: targets[0]!.records.map(({ key }) => key).join(''), call, answer, reject });
-        return promise;
-      },
+  const shared = new SharedRequests({
+    clock,
+    send(targets, call) {
+      const { promise, resolve, reject } = Promise.withResolvers<Appended[]>();
+      const answer = () => resolve(targets.map(() => ({ offset: 10, term: 1, timeMs: 0 })));
+      requests.push({ keys: targets[0]!.records.map(({ key }) => key).join(''), call, answer, reject });
+      return promise;
     },
-  );
+  });
   function send(key: string, { log = 'a', logId = '1', endMs = 30_000, bytes = 1 } = {}) {
     const call = { endMs, isInDoubt: false };
     const records = [{ key: Buffer.from(key), value: Buffer.alloc(bytes) }];
@@ -47,6 +44,17 @@ test('joins only transactions with the same logs, close deadlines, and a limited
   void send('f', { endMs: 40_000, bytes: 200_000 });
   expect((await pass(50)).sort()).toEqual(['ad', 'b', 'c', 'e', 'f']);
   expect(requests[0]!.call.endMs).toBe(30_000);
+});
+
+test('does not let a transaction that is nearly out of time wait, or shorten the time of others', async () => {
+  const { send, pass } = rig();
+  for (const key of 'ab') {
+    void send(key);
+    await pass();
+  }
+  void send('c', { endMs: 3 });
+  void send('d', { endMs: 40 });
+  expect(await pass(2)).toEqual(['a', 'b', 'c', 'd']);
 });
 
 test('waits behind two requests until one ends, but at most 50 ms', async () => {

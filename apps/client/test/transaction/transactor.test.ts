@@ -95,6 +95,14 @@ test('does not let a transaction wait for consumers, which have no deadline', as
   await expect.poll(() => isDone).toBe(true);
 });
 
+test('sends no transaction whose deadline has passed while it waited for others', async () => {
+  const { clock, run } = rig();
+  const waiting = run(['a']);
+  await Promise.resolve();
+  clock.advance(30_000);
+  await expect(waiting).rejects.toMatchObject({ code: 'DEADLINE_EXCEEDED', outcome: 'not-applied' });
+});
+
 test('refuses too many logs without asking a server', async () => {
   const { run } = rig({ refusal: new ApiError('MALFORMED_MESSAGE', 'too many tags') });
   await expect(run(Array.from({ length: 4097 }, (_, at) => `log-${at}`))).rejects.toMatchObject({
