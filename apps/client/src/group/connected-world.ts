@@ -61,7 +61,10 @@ export class ConnectedWorld implements GroupWorld {
   }
 
   async appendDeadLetters(request: groupsV1.AppendDeadLettersRequest): Promise<groupsV1.AppendDeadLettersResponse> {
-    return await this.#scope.groups.appendDeadLetters(request).catch(rethrow);
+    // Without the offset, a repetition is stored again, and a crowded server closes framed
+    // connections in the middle of a call.
+    const route = request.offset === undefined ? { framedTo: '' } : {};
+    return await this.#scope.groups.appendDeadLetters(request, route).catch(rethrow);
   }
 
   async findDeadLetters(request: groupsV1.FindDeadLettersRequest): Promise<groupsV1.FindDeadLettersResponse> {

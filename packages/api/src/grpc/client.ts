@@ -16,7 +16,6 @@ import type { ClientCall } from './framed-calls/client-call.js';
 import type { ClientConnection } from './framed-calls/client-connection.js';
 import type { ClientConnections } from './framed-calls/client-connections.js';
 import { incoming, once } from './incoming.js';
-import { smallBytesMax } from './large-messages.js';
 import { timerMsMax } from './limits.js';
 import { type CallObserver, type CallStart, Observation } from './observer.js';
 import { Outgoing } from './outgoing.js';
@@ -114,8 +113,8 @@ async function unary(
 ): Promise<unknown> {
   const bytes = encode(method.requestType, request);
   const route = settings.framedTo === undefined ? caller.routeOf?.(path, settings.metadata) : settings;
-  const connection = route && bytes.length <= smallBytesMax ? framedConnection(caller, route, true) : undefined;
-  if (connection !== undefined) {
+  const connection = route && framedConnection(caller, route, true);
+  if (connection?.hasRoomFor(bytes.length)) {
     const { call, observation } = beginFramed(connection, caller, path, { ...settings, ...route, isStream: false });
     observation.messagesSent += 1;
     call.write(bytes, () => {});

@@ -504,6 +504,12 @@ describe('a unary call on frames', () => {
     expect(await raw.statusOf(1)).toContain('MESSAGE_TOO_LARGE');
   });
 
+  it('uses gRPC while earlier requests are unsent, which no deadline could take back', async () => {
+    const { produce, calls } = await setUpUnary();
+    await Promise.all(Array.from({ length: 10 }, () => produce(Buffer.alloc(100_000))));
+    expect(calls.filter(({ isFramed }) => isFramed)).toHaveLength(2);
+  });
+
   it('waits on gRPC while the framed connection is full', async () => {
     const { produce, calls } = await setUpUnary({}, { streamsMax: 10 });
     expect(await Promise.all(Array.from({ length: 12 }, () => produce('one')))).toHaveLength(12);

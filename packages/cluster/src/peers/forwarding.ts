@@ -88,7 +88,7 @@ export class Forwarding {
     if (!isFramed) void channel.connectFrames(target);
     const { settings, release } = this.#callOn(connection, node, client, isFramed);
     const isOutdated = (): boolean => !isFramed && channel.hasFrames(target);
-    return { channel, settings: { ...settings, framedTo: target }, release, isOutdated };
+    return { channel, settings: { ...settings, ...(isFramed && { framedTo: target }) }, release, isOutdated };
   }
 
   close(): void {

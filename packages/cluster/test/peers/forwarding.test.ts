@@ -45,3 +45,16 @@ it('closes the connections to former addresses of a node once their calls have e
   running.release();
   expect(closes()).toEqual([1, 1, 0]);
 });
+
+it('keeps streams off a framed connection that its server may close, as older releases do', () => {
+  let hasFrames = false;
+  const forwarding = new Forwarding({
+    addressOf: () => 'n2:1',
+    newChannel: () => ({ hasFrames: () => hasFrames, connectFrames: async () => true }) as never,
+    credentials: ChannelCredentials.createInsecure(),
+    clock: new SimulatedClock(),
+  });
+  expect(forwarding.openStream('n2', ofThisNode).settings.framedTo).toBeUndefined();
+  hasFrames = true;
+  expect(forwarding.openStream('n2', ofThisNode).settings.framedTo).toBe('n2:1');
+});

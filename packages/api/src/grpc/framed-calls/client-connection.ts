@@ -29,6 +29,8 @@ export interface CallHeaders {
   readonly timeoutMs: number | undefined;
 }
 
+const unsentBytesMax = 256 * 1024;
+
 /** A client's framed connection to a server. Without calls, it does not keep the process alive. */
 export class ClientConnection {
   /** Resolves with whether the server has accepted the connection. */
@@ -70,6 +72,14 @@ export class ClientConnection {
    */
   get takesTimedCall(): boolean {
     return this.#revision >= unaryRevision && this.#calls.size < 0.8 * this.#init.limits.streamsMax;
+  }
+
+  /**
+   * Whether to send a unary request of this size here. Unlike gRPC, the socket keeps a request
+   * after its call has ended, and makes all later ones wait behind it.
+   */
+  hasRoomFor(bytes: number): boolean {
+    return this.#frames.unsentBytes + bytes <= unsentBytesMax;
   }
 
   open(headers: CallHeaders, onEnd: ClientCallInit['onEnd']): ClientCall {
