@@ -221,17 +221,17 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
     const hasIgnoredFailure = this.#onFailureSeen !== undefined;
     // A program that appends after an error may not know that the producer has stopped.
     this.#isFailureSeen = false;
-    const promise: WatchedPromise<R> = new WatchedPromise((resolve, reject) => {
-      appended.then(resolve, (error: CommitlogError) => {
+    const promise: WatchedPromise<R> = WatchedPromise.watch(
+      appended.catch((error: CommitlogError) => {
         if (promise.isAwaited) this.#seen(error);
         else if (!wasClosed && this.#sender.end !== undefined) {
           this.#reportFailure(error);
           promise.onAwaited = () => this.#seen(error);
           if (!hasIgnoredFailure || this.#isFailureSeen) promise.allowRejection();
         }
-        reject(error);
-      });
-    });
+        throw error;
+      }),
+    );
     return promise;
   }
 

@@ -23,23 +23,27 @@ export class WritePromises {
     const write: Write = { earlier: this.#newest, later: undefined, reject: undefined };
     if (this.#newest !== undefined) this.#newest.later = write;
     this.#newest = write;
-    const promise: WatchedPromise<T> = new WatchedPromise((resolve, reject) => {
+    const promise: WatchedPromise<T> = WatchedPromise.watch(
       work.then(
         (result) => {
-          resolve(result);
           this.#remove(write);
+          return result;
         },
-        (error: unknown) => {
-          write.reject = () => {
-            promise.onAwaited = undefined;
-            reject(error);
-          };
-          if (promise.isAwaited || write.earlier === undefined) this.#remove(write);
-          else promise.onAwaited = () => this.#remove(write);
-        },
-      );
-    });
+        (error: unknown) => this.#rejectInTurn(write, promise, error),
+      ),
+    );
     return promise;
+  }
+
+  #rejectInTurn(write: Write, promise: WatchedPromise<unknown>, error: unknown): Promise<never> {
+    return new Promise((_, reject) => {
+      write.reject = () => {
+        promise.onAwaited = undefined;
+        reject(error);
+      };
+      if (promise.isAwaited || write.earlier === undefined) this.#remove(write);
+      else promise.onAwaited = () => this.#remove(write);
+    });
   }
 
   /** Also removes the failed writes that have waited only for this one. */

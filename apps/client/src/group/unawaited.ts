@@ -5,11 +5,11 @@ import { WatchedPromise } from '../waiting/watched-promise.js';
  * gets the error. If that returns true, there is no unhandled rejection.
  */
 export function reportUnawaited(work: Promise<void>, report: (error: unknown) => boolean): Promise<void> {
-  const watched: WatchedPromise<void> = new WatchedPromise((resolve, reject) => {
-    work.then(resolve, (error: unknown) => {
+  const watched: WatchedPromise<void> = WatchedPromise.watch(
+    work.catch((error: unknown) => {
       if (!watched.isAwaited && report(error)) watched.allowRejection();
-      reject(error);
-    });
-  });
+      throw error;
+    }),
+  );
   return watched;
 }

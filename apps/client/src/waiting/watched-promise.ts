@@ -1,8 +1,16 @@
 /** A promise that notes whether a program has taken an interest in its outcome. */
 export class WatchedPromise<T> extends Promise<T> {
-  isAwaited = false;
+  declare isAwaited?: boolean | undefined;
   /** Called when the program awaits it, or adds a handler. */
-  onAwaited: (() => void) | undefined = undefined;
+  declare onAwaited?: (() => void) | undefined;
+
+  /**
+   * Begins to watch a promise that has no handlers yet. Every append needs one, and a second
+   * promise that follows the first would cost three times as much.
+   */
+  static watch<T>(promise: Promise<T>): WatchedPromise<T> {
+    return Object.setPrototypeOf(promise, WatchedPromise.prototype);
+  }
 
   /** Avoids an unhandled rejection, without counting as the program's interest. */
   allowRejection(): void {
