@@ -100,6 +100,8 @@ export async function askAnyServer<T, C extends object = Condition>(
       start.end();
       if (scope.isClosed && error.code === 'CANCELLED') throw closed('the client');
       const delayMs = backoff.nextMs();
+      // The server reports this only while its index of keys advances.
+      if (isPatient && error.metadata.problem === 'indexing') endMs = clock.monotonicMs() + deadlineMs;
       // The server reports an open transaction shortly before the deadline of the attempt.
       const isBlocked = error.metadata.problem === 'open-transaction' && attemptEndMs === endMs;
       const isOver = isBlocked || clock.monotonicMs() + delayMs >= endMs;
@@ -120,7 +122,7 @@ function mayRepeat(error: ApiError, isRepeatable: boolean): boolean {
 
 function explained(error: ApiError, deadlineAdvice = majorityAdvice): CommitlogError {
   if (error.code === 'DEADLINE_EXCEEDED') {
-    const hasAdvice = error.metadata.problem === 'open-transaction';
+    const hasAdvice = ['open-transaction', 'indexing'].includes(error.metadata.problem ?? '');
     const message = hasAdvice ? error.message : `${error.message}: ${deadlineAdvice}`;
     return new CommitlogError('DEADLINE_EXCEEDED', message, { retryable: isPassing(error), cause: error });
   }

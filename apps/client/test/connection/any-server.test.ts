@@ -74,6 +74,31 @@ test.each([
   expect(events).toEqual([code]);
 });
 
+test.each([
+  { isPatient: true, problem: 'indexing', result: 'found' },
+  { isPatient: false, problem: 'indexing', result: 'DEADLINE_EXCEEDED' },
+  { isPatient: true, problem: 'other', result: 'DEADLINE_EXCEEDED' },
+])(
+  'with isPatient: $isPatient and 5 s of $problem, a lookup ends with $result',
+  async ({ isPatient, problem, result }) => {
+    const clock = new VirtualClock();
+    const endMs = clock.monotonicMs() + 5000;
+    const call = async ({ timeoutMs }: CallTimeout) => {
+      await sleep(0.9 * timeoutMs, clock);
+      if (clock.monotonicMs() < endMs) throw new ApiError('DEADLINE_EXCEEDED', 'late', { metadata: { problem } });
+      return 'found';
+    };
+    const scope = {
+      init: { deadlineMs: 1000, isPatient },
+      components: { clock, random },
+      connections: { requireFittingTls() {}, requestStarts: new CallStarts(clock) },
+    };
+    const asked = askAnyServer(scope as never, call).catch(({ code }) => code);
+    await clock.pass(8000);
+    expect(await asked).toBe(result);
+  },
+);
+
 function busyScope(clock: VirtualClock) {
   const scope = {
     init: { deadlineMs: 1050, isPatient: true },

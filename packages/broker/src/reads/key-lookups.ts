@@ -9,6 +9,7 @@ import type { FoundKey, KeyLookup, ReadOptions, Slice } from '../calls/read-type
 import type { LogRouter } from '../routing/log-router.js';
 import type { NamedLogs } from '../routing/name-resolver.js';
 import { type RepeatComponents, repeatUntilDeadline } from '../routing/repeat.js';
+import { reportingBuild } from './key-index/build-progress.js';
 import type { KeyIndex } from './key-index/key-index.js';
 import type { KeyIndexes } from './key-index/key-indexes.js';
 import { scanWhileLocal } from './local-scan.js';
@@ -115,20 +116,27 @@ export class KeyLookups {
   }
 
   async #search(given: Search): Promise<Buffer | undefined> {
-    const { call, caller, replica, bytesMax } = given;
+    const { indexes, clock } = this.#with;
+    const { call, replica, bytesMax } = given;
     const { logId, endOffset, compaction } = await this.#confirmedEnd(given);
-    const index = replica && compaction && this.#with.indexes.use(call.log, replica, compaction.purgedOffset);
+    const index = replica && compaction && indexes.use(call.log, replica, compaction.purgedOffset);
     const indexedEnd = index?.endOffset;
-    try {
-      return await this.#newest({ ...given, call: { ...call, logId } }, endOffset, index);
-    } catch (error) {
-      const isExhausted = error instanceof ApiError && error.metadata.problem === 'budget';
-      // A caller that has lowered the budget wants a quick answer.
-      if (!isExhausted || index === undefined || bytesMax < budgetBytes.default) throw error;
-      await untilAborted(index.update(), caller.signal);
-      if (index.endOffset === indexedEnd) throw error;
-      return await this.#search(given);
-    }
+    return await reportingBuild(
+      { log: call.log, index, endOffset },
+      { caller: given.caller, clock },
+      async (caller) => {
+        try {
+          return await this.#newest({ ...given, caller, call: { ...call, logId } }, endOffset, index);
+        } catch (error) {
+          const isExhausted = error instanceof ApiError && error.metadata.problem === 'budget';
+          // A caller that has lowered the budget wants a quick answer.
+          if (!isExhausted || index === undefined || bytesMax < budgetBytes.default) throw error;
+          await untilAborted(index.update(), caller.signal);
+          if (index.endOffset === indexedEnd) throw error;
+          return await this.#search({ ...given, caller });
+        }
+      },
+    );
   }
 
   async #newest(search: Search, endOffset: number, index: KeyIndex | undefined): Promise<Buffer | undefined> {

@@ -16,6 +16,8 @@ export class IndexedNode {
   readonly warnings: string[] = [];
   /** The number of ranges that its lookups have read. */
   scans = 0;
+  /** Of its lookups. */
+  deadlineMs = Number.POSITIVE_INFINITY;
   readonly #clock: Clock;
 
   constructor(clock: Clock, keyIndexBytesMax?: number) {
@@ -39,7 +41,7 @@ export class IndexedNode {
     };
     const components = { reader: { read }, router, indexes: this.indexes, clock: this.#clock };
     const lookups = new KeyLookups(components as unknown as KeyLookupsComponents);
-    const ownCaller = { ...caller, signal: new AbortController().signal };
+    const ownCaller = { ...caller, deadlineMs: this.deadlineMs, signal: new AbortController().signal };
     const found = await lookups.find(['state'], { key: Buffer.from(key), bytesMax }, ownCaller);
     const [record] = found === undefined ? [] : records(found.batch);
     return record && `${record.offset}:${record.key}${isTombstone(record) ? '' : `=${record.value}`}`;

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { encodeBatch, stampBatch } from '@commitlog/record';
 import { type ReadOptions, ReplicatedLogError, type ServedLog } from '@commitlog/replicated-log';
 import { expect, it } from 'vitest';
@@ -8,7 +9,12 @@ const batchRecords = 100;
 
 /** A compacted log with the keys `k0`, `k1` and so on, each at its offset. */
 function replicaOf(count: number, value = Buffer.from('v')) {
-  const state = { purgedOffset: 0, batchesRead: 0, beforeIndexing: async (): Promise<void> => {} };
+  const state = {
+    purgedOffset: 0,
+    batchesRead: 0,
+    beforeIndexing: async (): Promise<void> => {},
+    beforeScan: async (_: AbortSignal): Promise<void> => {},
+  };
   const stored = Array.from({ length: count / batchRecords }, (_, at) => {
     const baseOffset = at * batchRecords;
     const all = Array.from({ length: batchRecords }, (_, each) => ({
@@ -19,10 +25,10 @@ function replicaOf(count: number, value = Buffer.from('v')) {
     stampBatch(bytes, { index: at + 1, term: 1, baseOffset, appendTime: 0 });
     return { bytes, nextOffset: baseOffset + batchRecords };
   });
-  async function* read({ from, tellsBeginning }: ReadOptions): AsyncGenerator<object, void, void> {
+  async function* read({ from, tellsBeginning, signal }: ReadOptions): AsyncGenerator<object, void, void> {
     const compaction = { historyEnd: 0, purgedOffset: state.purgedOffset };
     if (from === 'end') return yield { bytes: Buffer.alloc(0), nextOffset: count, compaction };
-    if (!tellsBeginning) await state.beforeIndexing();
+    await (tellsBeginning ? state.beforeScan(signal!) : state.beforeIndexing());
     const first = from === 'start' ? 0 : (from as { offset: number }).offset;
     for (const slice of stored.slice(Math.floor(first / batchRecords))) {
       state.batchesRead += 1;
@@ -66,6 +72,22 @@ it('answers while the index is being built', async () => {
   const replica = replicaOf(1000);
   replica.beforeIndexing = () => new Promise(() => {});
   expect([await node.find(replica, 'k3'), await node.find(replica, 'k')]).toEqual(['3:k3=v', undefined]);
+});
+
+it.each([
+  { turns: 1, error: { code: 'DEADLINE_EXCEEDED', metadata: { problem: 'indexing' } } },
+  { turns: 0, error: { code: 'DEADLINE_EXCEEDED', message: 'the log did not answer' } },
+])('says before the deadline whether a build has advanced, after $turns turns', async ({ turns, error }) => {
+  const { clock, node } = nodeWith();
+  const replica = replicaOf(200_000, Buffer.alloc(100));
+  const stalled = Promise.withResolvers<void>();
+  replica.beforeIndexing = () => (turns-- > 0 ? Promise.resolve() : new Promise(() => stalled.resolve()));
+  replica.beforeScan = (signal) => once(signal, 'abort').then(() => signal.throwIfAborted());
+  node.deadlineMs = clock.wallMs() + 3000;
+  const lookup = node.find(replica, 'k3');
+  await stalled.promise;
+  clock.advance(2900);
+  await expect(lookup).rejects.toMatchObject(error);
 });
 
 it('lets other work run while it builds an index', async () => {

@@ -1,0 +1,40 @@
+import { ApiError } from '@commitlog/api';
+import { type Clock, hasErrorCode } from '@commitlog/runtime';
+import type { Caller } from '../../calls/call.js';
+import { withDeadline } from '../../routing/repeat.js';
+import type { KeyIndex } from './key-index.js';
+
+export interface Build {
+  readonly log: string;
+  readonly index: Pick<KeyIndex, 'endOffset'> | undefined;
+  /** The end of the log. */
+  readonly endOffset: number;
+}
+
+/** An index that lacks fewer offsets is no reason for a late lookup. */
+const lackingOffsetsMin = 100_000;
+/** The error must reach the caller before its deadline, after which it learns no cause. */
+const answerMs = 250;
+
+/**
+ * Runs a search. The index of a very large log takes longer to build than a call may last. So if
+ * the search is late while the build advances, its error tells the client that waiting will help.
+ *
+ * @throws ApiError `DEADLINE_EXCEEDED` with the problem `indexing`
+ */
+export async function reportingBuild<T>(
+  { log, index, endOffset }: Build,
+  { caller, clock }: { readonly caller: Caller; readonly clock: Clock },
+  search: (caller: Caller) => Promise<T>,
+): Promise<T> {
+  if (index === undefined || endOffset - index.endOffset < lackingOffsetsMin) return await search(caller);
+  const before = index.endOffset;
+  const deadlineMs = caller.deadlineMs - Math.min(answerMs, (caller.deadlineMs - clock.wallMs()) / 4);
+  try {
+    return await withDeadline({ ...caller, deadlineMs }, clock, search);
+  } catch (cause) {
+    if (!hasErrorCode(cause, 'DEADLINE_EXCEEDED') || index.endOffset === before) throw cause;
+    const message = `a node is indexing the keys of log "${log}", and has reached offset ${index.endOffset} of ${endOffset}: try again`;
+    throw new ApiError('DEADLINE_EXCEEDED', message, { metadata: { log, problem: 'indexing' }, cause });
+  }
+}
