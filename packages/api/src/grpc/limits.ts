@@ -150,8 +150,6 @@ export function channelOptions(limits: Limits): ChannelOptions {
     // A call finds a server that was restarted within its deadline (grpc-node 2785).
     'grpc.initial_reconnect_backoff_ms': 100,
     'grpc.max_reconnect_backoff_ms': 2000,
-    // grpc-js does not see the calls on frames, and would close their connections after 30 minutes.
-    'grpc.client_idle_timeout_ms': timerMsMax,
     // By default a name that has changed its address is looked up only after 30 s.
     'grpc.dns_min_time_between_resolutions_ms': 1000,
     // Nodes and clients of a cluster connect directly.
