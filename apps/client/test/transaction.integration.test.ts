@@ -223,7 +223,7 @@ test.each(['', 'before', 'after'] as const)('concurrent ones share a commit, whi
     })),
   );
   const results = await Promise.all(inputs.map((parts) => client.transaction(parts)));
-  expect(attempts()).toBeLessThan(5);
+  expect(attempts()).toBeLessThan(inputs.length);
   for (const [which, log] of logs.entries()) {
     const stored = await Array.fromAsync(client.log(log).read(), ({ offset, value }) => ({ offset, value }));
     const promised = inputs.flatMap((parts, at) =>

@@ -96,12 +96,13 @@ export async function askAnyServer<T, C extends object = Condition>(
       return result;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      if (!isPassing(error)) start.answered();
+      // A server reports this only while its index of keys catches up.
+      const isIndexing = error.metadata.problem === 'indexing';
+      if (!isPassing(error) || isIndexing) start.answered();
       start.end();
       if (scope.isClosed && error.code === 'CANCELLED') throw closed('the client');
       const delayMs = backoff.nextMs();
-      // The server reports this only while its index of keys advances.
-      if (isPatient && error.metadata.problem === 'indexing') endMs = clock.monotonicMs() + deadlineMs;
+      if (isPatient && isIndexing) endMs = clock.monotonicMs() + deadlineMs;
       // The server reports an open transaction shortly before the deadline of the attempt.
       const isBlocked = error.metadata.problem === 'open-transaction' && attemptEndMs === endMs;
       const isOver = isBlocked || clock.monotonicMs() + delayMs >= endMs;

@@ -121,22 +121,18 @@ export class KeyLookups {
     const { logId, endOffset, compaction } = await this.#confirmedEnd(given);
     const index = replica && compaction && indexes.use(call.log, replica, compaction.purgedOffset);
     const indexedEnd = index?.endOffset;
-    return await reportingBuild(
-      { log: call.log, index, endOffset },
-      { caller: given.caller, clock },
-      async (caller) => {
-        try {
-          return await this.#newest({ ...given, caller, call: { ...call, logId } }, endOffset, index);
-        } catch (error) {
-          const isExhausted = error instanceof ApiError && error.metadata.problem === 'budget';
-          // A caller that has lowered the budget wants a quick answer.
-          if (!isExhausted || index === undefined || bytesMax < budgetBytes.default) throw error;
-          await untilAborted(index.update(), caller.signal);
-          if (index.endOffset === indexedEnd) throw error;
-          return await this.#search({ ...given, caller });
-        }
-      },
-    );
+    return await reportingBuild({ log: call.log, index }, { caller: given.caller, clock }, async (caller) => {
+      try {
+        return await this.#newest({ ...given, caller, call: { ...call, logId } }, endOffset, index);
+      } catch (error) {
+        const isExhausted = error instanceof ApiError && error.metadata.problem === 'budget';
+        // A caller that has lowered the budget wants a quick answer.
+        if (!isExhausted || index === undefined || bytesMax < budgetBytes.default) throw error;
+        await untilAborted(index.update(), caller.signal);
+        if (index.endOffset === indexedEnd) throw error;
+        return await this.#search({ ...given, caller });
+      }
+    });
   }
 
   async #newest(search: Search, endOffset: number, index: KeyIndex | undefined): Promise<Buffer | undefined> {

@@ -56,6 +56,11 @@ export class KeyIndex {
     return this.#endOffset;
   }
 
+  /** Number of offsets that the index has yet to read. */
+  get lackingOffsets(): number {
+    return this.#with.replica.stableEndOffset - this.#endOffset;
+  }
+
   /** Compaction may have removed a record before the index read it, for one before this offset. */
   get historyEnd(): number {
     return this.#historyEnd;

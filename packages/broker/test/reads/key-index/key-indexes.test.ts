@@ -1,4 +1,3 @@
-import { once } from 'node:events';
 import { encodeBatch, stampBatch } from '@commitlog/record';
 import { type ReadOptions, ReplicatedLogError, type ServedLog } from '@commitlog/replicated-log';
 import { expect, it } from 'vitest';
@@ -13,7 +12,7 @@ function replicaOf(count: number, value = Buffer.from('v')) {
     purgedOffset: 0,
     batchesRead: 0,
     beforeIndexing: async (): Promise<void> => {},
-    beforeScan: async (_: AbortSignal): Promise<void> => {},
+    beforeScan: async (): Promise<void> => {},
   };
   const stored = Array.from({ length: count / batchRecords }, (_, at) => {
     const baseOffset = at * batchRecords;
@@ -25,10 +24,10 @@ function replicaOf(count: number, value = Buffer.from('v')) {
     stampBatch(bytes, { index: at + 1, term: 1, baseOffset, appendTime: 0 });
     return { bytes, nextOffset: baseOffset + batchRecords };
   });
-  async function* read({ from, tellsBeginning, signal }: ReadOptions): AsyncGenerator<object, void, void> {
+  async function* read({ from, tellsBeginning }: ReadOptions): AsyncGenerator<object, void, void> {
     const compaction = { historyEnd: 0, purgedOffset: state.purgedOffset };
     if (from === 'end') return yield { bytes: Buffer.alloc(0), nextOffset: count, compaction };
-    await (tellsBeginning ? state.beforeScan(signal!) : state.beforeIndexing());
+    await (tellsBeginning ? state.beforeScan() : state.beforeIndexing());
     const first = from === 'start' ? 0 : (from as { offset: number }).offset;
     for (const slice of stored.slice(Math.floor(first / batchRecords))) {
       state.batchesRead += 1;
@@ -75,19 +74,22 @@ it('answers while the index is being built', async () => {
 });
 
 it.each([
-  { turns: 1, error: { code: 'DEADLINE_EXCEEDED', metadata: { problem: 'indexing' } } },
-  { turns: 0, error: { code: 'DEADLINE_EXCEEDED', message: 'the log did not answer' } },
-])('says before the deadline whether a build has advanced, after $turns turns', async ({ turns, error }) => {
+  { turns: 1, appended: 0, problem: 'indexing' },
+  { turns: 0, appended: 0, problem: undefined },
+  { turns: 1, appended: 200_000, problem: undefined },
+])('says before the deadline whether a build has gained on the log: %o', async ({ turns, appended, problem }) => {
   const { clock, node } = nodeWith();
   const replica = replicaOf(200_000, Buffer.alloc(100));
   const stalled = Promise.withResolvers<void>();
   replica.beforeIndexing = () => (turns-- > 0 ? Promise.resolve() : new Promise(() => stalled.resolve()));
-  replica.beforeScan = (signal) => once(signal, 'abort').then(() => signal.throwIfAborted());
+  // A scan that waits for its turn does not notice its signal.
+  replica.beforeScan = () => new Promise(() => {});
   node.deadlineMs = clock.wallMs() + 3000;
-  const lookup = node.find(replica, 'k3');
+  const lookup = node.find(replica, 'k3').catch(({ code, metadata }) => [code, metadata.problem]);
   await stalled.promise;
+  Object.assign(replica, { stableEndOffset: 200_000 + appended });
   clock.advance(2900);
-  await expect(lookup).rejects.toMatchObject(error);
+  expect(await lookup).toEqual(['DEADLINE_EXCEEDED', problem]);
 });
 
 it('lets other work run while it builds an index', async () => {
