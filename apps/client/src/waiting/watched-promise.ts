@@ -6,7 +6,7 @@ export class WatchedPromise<T> extends Promise<T> {
 
   /**
    * Begins to watch a promise that has no handlers yet. Every append needs one, and a second
-   * promise that follows the first would cost three times as much.
+   * promise that follows the first would cost twice as much.
    */
   static watch<T>(promise: Promise<T>): WatchedPromise<T> {
     return Object.setPrototypeOf(promise, WatchedPromise.prototype);

@@ -44,6 +44,7 @@ export function repeatUntilDeadline<T>(
         return await attempt(limited);
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
+        // An earlier fault must not hide this, because the client then keeps waiting.
         if (error.metadata.problem === 'indexing') throw error;
         if (!isPassing(error) || signal.aborted) throw fault ?? error;
         if (error.retry !== 'yes') fault = error;
