@@ -5,11 +5,9 @@ import type { ReadWatch } from '../calls/read-scope.js';
 import type { LogBounds, Slice } from '../calls/read-types.js';
 
 /* The stable end of a log is before the first record of its open transactions. */
+import { answerMs } from '../routing/repeat.js';
 
 type Replica = Pick<ServedLog, 'firstOffset' | 'endOffset' | 'stableEndOffset' | 'blockerOf' | 'isClosed'>;
-
-/** The error must reach the caller before its deadline, after which it learns no cause. */
-const answerMs = 250;
 
 /** The transaction that holds back records of a replica from a read. */
 export function blockingOf(replica: Replica, uncommitted: Uncommitted = false): BlockingTransaction | undefined {

@@ -8,6 +8,8 @@ export interface RepeatComponents {
   readonly clock: Clock;
 }
 
+/** An error is sent this long before the caller's deadline, after which it would learn no cause. */
+export const answerMs = 250;
 const repeatMs = 50;
 const passing: readonly ApiErrorCode[] = [
   'NOT_LEADER',
@@ -44,8 +46,8 @@ export function repeatUntilDeadline<T>(
         return await attempt(limited);
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
-        // An earlier fault must not hide this, because the client then keeps waiting.
-        if (error.metadata.problem === 'indexing') throw error;
+        // Callers act on a named problem, so an earlier fault must not hide it.
+        if (error.metadata.problem !== undefined) fault = undefined;
         if (!isPassing(error) || signal.aborted) throw fault ?? error;
         if (error.retry !== 'yes') fault = error;
       }

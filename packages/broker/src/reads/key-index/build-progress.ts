@@ -1,7 +1,7 @@
 import { ApiError } from '@commitlog/api';
 import { type Clock, hasErrorCode, untilAborted } from '@commitlog/runtime';
 import type { Caller } from '../../calls/call.js';
-import { withDeadline } from '../../routing/repeat.js';
+import { answerMs, withDeadline } from '../../routing/repeat.js';
 import type { KeyIndex } from './key-index.js';
 
 export interface Build {
@@ -11,8 +11,6 @@ export interface Build {
 
 /** An index that lacks fewer offsets is no reason for a late lookup. */
 const lackingOffsetsMin = 100_000;
-/** The error must reach the caller before its deadline, after which it learns no cause. */
-const answerMs = 250;
 
 /**
  * Runs a search. The index of a very large log takes longer to build than a call may last. So if
