@@ -99,6 +99,25 @@ test.each([
   },
 );
 
+test('keeps the lookups of a burst waiting for their turns while an index is built', async () => {
+  const clock = new VirtualClock();
+  const builtMs = clock.monotonicMs() + 5000;
+  const call = async ({ timeoutMs }: CallTimeout) => {
+    await sleep(Math.min(100, timeoutMs), clock);
+    if (timeoutMs < 100) throw new ApiError('DEADLINE_EXCEEDED', 'no response');
+    if (clock.monotonicMs() >= builtMs) return;
+    throw new ApiError('DEADLINE_EXCEEDED', 'late', { metadata: { problem: 'indexing' } });
+  };
+  const scope = {
+    init: { deadlineMs: 1000, isPatient: true },
+    components: { clock, random },
+    connections: { requireFittingTls() {}, requestStarts: new CallStarts(clock, 2) },
+  };
+  const calls = Promise.allSettled(Array.from({ length: 40 }, () => askAnyServer(scope as never, call)));
+  await clock.pass(20_000);
+  expect((await calls).filter(({ status }) => status === 'rejected')).toEqual([]);
+});
+
 function busyScope(clock: VirtualClock) {
   const scope = {
     init: { deadlineMs: 1050, isPatient: true },
